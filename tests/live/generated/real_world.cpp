@@ -63,13 +63,12 @@ class RealWorld final : public World {
     return Finding{"comes_to_rest", problem.empty() ? "the workers keep running" : problem};
   }
 
-  void start_nodes(const std::vector<std::string>& names) override {
-    for (const auto& name : names) {
-      auto config = config_;
-      config.name = name;
-      config.seeds = endpoints();
-      members_.emplace(name, Node{needed(Hub::start(std::move(config), types_), "the start of " + name)});
-    }
+  void start_node(const std::string& name, const Step& how) override {
+    auto config = config_;
+    config.name = name;
+    config.seeds = endpoints();
+    auto hub = Hub::start(std::move(config), types_of(recorder_, how.has("old")));
+    members_.emplace(name, Node{needed(std::move(hub), "the start of " + name)});
   }
   bool runs(const std::string& node) override {
     return members_.contains(node) ||
@@ -308,7 +307,6 @@ class RealWorld final : public World {
 
   Recorder& recorder_;
   const HubConfig config_;
-  const WorkerTypes types_ = types_of(recorder_);
   const std::unique_ptr<store::Backend> store_;
   live::StallMeter stalls_{};
   std::mutex poll_mutex_{};

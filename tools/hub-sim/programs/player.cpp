@@ -21,13 +21,15 @@ class Player {
 
   std::optional<Finding> play() try {
     while (std::ssize(members_) < first_nodes_) members_.push_back(new_name());
-    world_.start_nodes(members_);
+    start_members(program_.root.part("cluster").number("old"));
     settle();
     for (const auto& step : program_.root.body) perform(step);
     world_.end_faults();
     const bool needs_all = !program_.config("partition_tolerance").empty() || is_guided();
     const auto is_silent = [](const Step& step) { return step.is("vanish"); };
-    if (needs_all || std::ranges::count_if(program_.root.body, is_silent) > 1) restart_dead_nodes();
+    if (needs_all || std::ranges::count_if(program_.root.body, is_silent) > 1 || has_stopped_all_)
+      restart_dead_nodes();
+    put_node_with_store_first();
     if (needs_all && !program_.is_calm()) world_.restore_quorum(members_.front());
     await_silence();
     recorder_.is_closed = true;
@@ -40,11 +42,15 @@ class Player {
     if (auto finding = judge(remainders)) return finding;
     const auto segments = recorder_.read([](const History& history) { return history.segments.size(); });
     world_.stop_all();
-    world_.start_nodes(members_);
+    start_members(0);
+    // Such a node has forgotten its vote.
+    if (needs_all && std::ranges::any_of(members_, recorder_.lacks_store))
+      world_.restore_quorum(members_.front());
     const auto after = collect();
     return recorder_.read([&](const History& history) {
       // The retry of a reminder that no rule was waiting for may have changed them.
-      return history.segments.size() == segments ? audit_full_stop(history, remainders, after) : std::nullopt;
+      return history.segments.size() == segments ? audit_full_stop(recorder_, history, remainders, after)
+                                                 : std::nullopt;
     });
   } catch (const Finding& finding) {
     return finding;
@@ -63,6 +69,12 @@ class Player {
     return recorder_.read([&](const History& history) { return audit(recorder_, history, remainders); });
   }
 
+  void start_members(int old) {
+    world_.announce(members_);
+    for (const auto& name : members_)
+      world_.start_node(name, old-- > 0 ? Step{"join", {{"old", ""}}} : Step());
+  }
+
   // -- the steps
 
   void perform(const Step& step) {
@@ -73,6 +85,7 @@ class Player {
     if (step.is("join") || members_.empty()) join(step);
     if (step.is("cluster config worker join")) return;
     const auto node = node_of(step);
+    if (step.is("full_stop")) return stop_all(step, node);
     if (step.is("leave drain") && !may_give_up_children(node)) return;
     if (step.has("key")) last_keyed_ = &step;
     const auto& meant = step.is("repeat") && last_keyed_ != nullptr ? *last_keyed_ : step;
@@ -86,6 +99,19 @@ class Player {
     if (step.has("awaited"))
       world_.run_until([&] { return recorder_.read([&](const History&) { return action.is_done(); }); },
                        kCallTimeout);
+  }
+
+  /// One node returns at once, and with `all` the others too.
+  void stop_all(const Step& step, const std::string& first) {
+    recorder_.begin(step, nullptr, 0, first);
+    world_.stop_all();
+    has_stopped_all_ = true;
+    drained_.clear();
+    world_.start_node(first, step);
+    for (const auto& name : std::exchange(members_, {first})) {
+      if (name == first) continue;
+      step.has("all") ? (world_.start_node(name, {}), members_.push_back(name)) : void(gone_[name] = true);
+    }
   }
 
   std::string node_of(const Step& step) {
@@ -122,13 +148,20 @@ class Player {
                           ? gone_.extract(former).key()
                           : new_name();
     joined_[name] = recorder_.begin(kJoin, nullptr, 0, name).issued;
-    world_.start_nodes({name});
+    world_.start_node(name, step);
     members_.push_back(name);
   }
 
   void restart_dead_nodes() {
     for (const auto& [name, has_died] : gone_)
-      if (has_died) world_.start_nodes({name}), members_.push_back(name);
+      if (has_died) world_.start_node(name, {}), members_.push_back(name);
+  }
+
+  /// The audit looks up durable children, which need one.
+  void put_node_with_store_first() {
+    if (std::ranges::all_of(members_, recorder_.lacks_store))
+      world_.start_node(members_.emplace_back(new_name()), {});
+    std::ranges::stable_partition(members_, std::not_fn(recorder_.lacks_store));
   }
 
   // -- the end
@@ -216,6 +249,7 @@ class Player {
   const int first_nodes_ = std::max(program_.root.part("cluster").number("nodes"), 1);
   int names_ = 0;
   bool is_set_up_ = false;
+  bool has_stopped_all_ = false;
   std::vector<std::string> members_{};  ///< that run, and do not leave
   std::set<std::string> drained_{};
   std::map<std::string, bool> gone_{};  ///< true: it has died

@@ -14,7 +14,7 @@
 namespace processhub::testing {
 
 /// The test kit, and the simulator behind it for the requests that the kit only has as blocking functions.
-class ProgramWorld final : public programs::World {
+class ProgramWorld final : public programs::World, private sim::ClusterObserver {
  public:
   using Action = programs::Action;
 
@@ -27,7 +27,10 @@ class ProgramWorld final : public programs::World {
               .trace_lines = 0}) {
     set_faults(recorder.program.root.part("cluster"));
     if (trace) kit_.impl_->trace.emplace(sim_, trace);
+    sim_.observe(*this);
+    recorder.lacks_store = [this](std::string_view node) { return without_store_.contains(node); };
     recorder.clock = [this] { return kit_.now(); };
+    recorder.write([](programs::History& history, programs::Moment) { history.erasures.emplace(); });
     recorder.is_in_dead_host = [] {
       const auto* host = sim::SimHostProcess::current();
       return host != nullptr && host->has_ended();
@@ -37,6 +40,7 @@ class ProgramWorld final : public programs::World {
   ProgramWorld& operator=(const ProgramWorld&) = delete;
   ~ProgramWorld() override {
     recorder_.clock = [] { return programs::Moment(); };
+    recorder_.lacks_store = [](std::string_view) { return false; };
   }
 
   bool run_until(const std::function<bool()>& done, Duration limit) override {
@@ -51,13 +55,20 @@ class ProgramWorld final : public programs::World {
     return programs::Finding{text.substr(invariant, text.find(':', invariant) - invariant), text};
   }
 
-  /// Every node has all names as its seeds, so that the nodes find each other after any fault.
-  void start_nodes(const std::vector<std::string>& names) override {
-    auto seeds = names;
-    for (const auto* node : sim_.nodes()) seeds.push_back(node->name());
-    for (const auto& name : names)
-      sim_.add_node(name, seeds, {}, [&](HubConfig& config) { config.name = name; });
+  /// A name keeps its store, or its lack of one. Every node has all earlier names as its seeds, so that the
+  /// nodes find each other after any fault.
+  void start_node(const std::string& name, const programs::Step& how) override {
+    kit_.impl_->set_types(name, types_of(recorder_, how.has("old")));
+    if (auto* file = sim_.has_node(name) ? sim_.node(name).registry_file() : nullptr) {
+      if (how.has("file"))
+        file->rows() = how.text("file") == "old" ? copies_[name] : protocol::RegistryRows();
+      return sim_.restart(name);
+    }
+    if (how.has("storeless") && !sim_.has_node(name)) sim_.omit_store(*without_store_.insert(name).first);
+    announce({name});
+    sim_.add_node(name, {names_.begin(), names_.end()}, {}, [&](HubConfig& config) { config.name = name; });
   }
+  void announce(const std::vector<std::string>& names) override { names_.insert(names.begin(), names.end()); }
   bool runs(const std::string& node) override { return kit_.runs(node); }
   bool has_joined(const std::string& node) override { return sim_.node(node).cluster().joined; }
 
@@ -91,9 +102,19 @@ class ProgramWorld final : public programs::World {
   }
 
  private:
+  void on_effect(const sim::SimNode& /*node*/, const protocol::Effect& effect) override {
+    const auto* log = get_if<protocol::effect::Log>(&effect);
+    if (log == nullptr || !log->text.starts_with("erased from the store")) return;
+    recorder_.write([&](programs::History& history, programs::Moment now) {
+      for (int worker = 0; worker < std::ssize(recorder_.workers); ++worker)
+        if (std::ranges::count(log->ids, recorder_.id_of(worker)) != 0)
+          history.erasures->push_back({worker, log->text, now});
+    });
+  }
+
   void set_faults(const programs::Step& step) {
     for (const auto& [name, value] : step.options)
-      if (name != "seed" && name != "nodes" && !name.starts_with("mailbox"))
+      if (name != "seed" && name != "nodes" && name != "old" && !name.starts_with("mailbox"))
         kit_.faults(fmt::format("{}={}", name, value));
   }
 
@@ -171,6 +192,8 @@ class ProgramWorld final : public programs::World {
     if (step.is("cut_store") || step.has("with_store"))
       kit_.cut_store(step.is("isolate") || step.number("via") != 0 ? node : "");
     if (step.is("heal")) kit_.heal();
+    if (auto* file = step.is("copy_file") ? sim_.node(node).registry_file() : nullptr)
+      copies_[node] = file->rows();
     for (const auto* other : sim_.running_nodes()) {
       if (step.is("isolate") && other->name() != node) kit_.cut(node, other->name());
       if (step.is("heal") && other->life() == sim::NodeLife::paused) kit_.resume(other->name());
@@ -178,6 +201,9 @@ class ProgramWorld final : public programs::World {
   }
 
   programs::Recorder& recorder_;
+  std::set<std::string> names_{};
+  std::set<std::string, std::less<>> without_store_{};
+  std::map<std::string, protocol::RegistryRows> copies_{};  ///< of the nodes' registry files
   Cluster kit_;
   sim::SimCluster& sim_ = kit_.impl_->cluster;
 };

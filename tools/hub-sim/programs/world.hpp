@@ -17,8 +17,10 @@ class World {
   /// Waits until all nodes agree, and each child runs on its owners. Returns what is wrong otherwise.
   virtual std::optional<Finding> settle() = 0;
 
-  /// Starts these nodes together, or their next incarnations.
-  virtual void start_nodes(const std::vector<std::string>& names) = 0;
+  /// Starts a node, or its next incarnation. `how` has the options of a `join`.
+  virtual void start_node(const std::string& name, const Step& how) = 0;
+  /// Names nodes that are about to start together.
+  virtual void announce(const std::vector<std::string>& /*names*/) {}
   virtual bool runs(const std::string& node) = 0;
   virtual bool has_joined(const std::string& node) = 0;
   /// Carries out a step from outside at `action.node`, and records its end.

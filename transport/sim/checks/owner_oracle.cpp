@@ -41,6 +41,9 @@ void OwnerOracle::set_children(const Children& children) {
 
 void OwnerOracle::set_members(const std::vector<OwnerNode>& members) {
   view_.members.clear();
+  without_store_.clear();
+  for (const auto& m : members)
+    if (!m.has_store) without_store_.insert(m.id);
   for (const auto& m : members) view_.members.push_back({m.id, m.weight, m.zone, m.roles});
   std::sort(view_.members.begin(), view_.members.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
@@ -63,10 +66,12 @@ std::vector<NodeId> OwnerOracle::owners(const ChildKey& key, const ChildSpec& ki
   const auto& role = kind.requires_role;
   const auto replicas =
       kind.durable && (has_table || !one_active()) ? 1 : strategies_.redundancy->replicas(view_);
-  const bool some = (replicas > 1 && zones_.matters()) || !role.empty();
+  const bool some =
+      (replicas > 1 && zones_.matters()) || !role.empty() || (kind.durable && !without_store_.empty());
   strategies_.distribution->owners(key, some ? view_.members.size() : replicas, out);
   if (!some) return out;
   if (!role.empty()) std::erase_if(out, [&](NodeId node) { return !has_role(node, role); });
+  if (kind.durable) std::erase_if(out, [&](NodeId node) { return without_store_.contains(node); });
   zones_.choose(out, replicas);
   return out;
 }

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,7 @@ struct OwnerNode {
   double weight = 1.0;
   std::string zone{};
   std::vector<std::string> roles{};
+  bool has_store = true;
 };
 
 class OwnerOracle {
@@ -51,6 +53,7 @@ class OwnerOracle {
   StrategyCatalog catalog_;
   StrategySet strategies_;
   HubView view_{};
+  std::set<NodeId> without_store_{};
   protocol::ZoneSpread zones_{};
 };
 

@@ -261,7 +261,8 @@ void QuietChecks::prepare_owners(const Component& component) {
       return info.id == node->id() && info.state == NodeState::leaving;
     });
     if (drained) continue;  // by hand: it is a member and owns nothing
-    members.push_back({node->id(), node->config().weight, node->config().zone, node->config().roles});
+    members.push_back(
+        {node->id(), node->config().weight, node->config().zone, node->config().roles, node->has_store()});
   }
   oracle_.set_children(component.front()->registry());
   oracle_.set_members(members);

@@ -12,7 +12,8 @@ std::optional<Finding> audit(const Recorder& recorder, const History& history,
                              const std::vector<Remainder>& remainders);
 
 /// What is left before and after all nodes have died.
-std::optional<Finding> audit_full_stop(const History& history, const std::vector<Remainder>& before,
+std::optional<Finding> audit_full_stop(const Recorder& recorder, const History& history,
+                                       const std::vector<Remainder>& before,
                                        const std::vector<Remainder>& after);
 
 }  // namespace processhub::programs

@@ -17,6 +17,12 @@ bool is_left(const Evidence& e, const Object& object) {
   return e.remainders[object.worker].child == object.child;
 }
 
+/// Starts and stops: a node without a store answers before the change is written.
+bool may_miss_store(const Evidence& e, const Action& change) {
+  return e.recorder.lacks_store(change.node) &&
+         e.any("crash vanish full_stop", [&](const Action& death) { return death.issued > change.issued; });
+}
+
 /// Starts and stops: a child exists from its start until something removes it. I3 judges ordinary children
 /// under faults.
 void start_holds(const Evidence& e, const Action& start) {
@@ -41,7 +47,8 @@ void failed_start_is_undone(const Evidence& e, const Action& start) {
 /// gone.
 void stop_holds(const Evidence& e, const Action& stop) {
   const bool is_gone = stop.error && stop.error->code == ErrorCode::no_such_child && !stop.step->has("by");
-  if (!stop.has_succeeded() && !is_gone) return;
+  if ((!stop.has_succeeded() && (!is_gone || e.recorder.lacks_store(stop.node))) || may_miss_store(e, stop))
+    return;
   for (const auto& object : e.history.objects) {
     if (!e.selects(stop, object.worker)) continue;
     // Network partition: both sides can have a child with the id, and a stop ends that of its side.
@@ -250,7 +257,9 @@ void metadata_holds(const Evidence& e, const Action& update) {
     return !e.is_calm && start.worker == update.worker && start.number > left.child &&
            start.issued < update.ended && (start.error || start.ended > update.issued);
   };
-  if (std::ranges::any_of(e.history.objects, is_rival) || e.any("start ensure", is_pending_rival)) return;
+  if (std::ranges::any_of(e.history.objects, is_rival) || e.any("start ensure", is_pending_rival) ||
+      may_miss_store(e, update))
+    return;
   if (update.has_succeeded() && was_known(e, left.child, update.issued) && (e.is_calm || left.is_durable) &&
       !e.any("metadata", competes))
     require(left.metadata == std::to_string(update.number), "metadata_holds", update, " is lost");

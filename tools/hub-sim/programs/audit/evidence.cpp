@@ -112,6 +112,7 @@ bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is
   };
   if (any("stop stop_self finish start ensure", removes)) return true;
   const bool or_lost_node = !is_durable || !is_ancestor;
+  if (!is_durable && any("full_stop", [](const Action&) { return true; })) return true;
   if (policy == "temporary" && may_have_crashed(number, after, or_lost_node)) return true;
   const int parent = recorder.parent_of(number);
   if (parent < 0) return false;
@@ -155,6 +156,7 @@ std::optional<Finding> audit(const Recorder& recorder, const History& history,
   if (!history.findings.empty()) return history.findings.front();
   const Evidence evidence(recorder, history, remainders);
   audit_children(evidence);
+  audit_erasures(evidence);
   audit_handlers(evidence);
   audit_messages(evidence);
   return {};
@@ -162,8 +164,20 @@ std::optional<Finding> audit(const Recorder& recorder, const History& history,
   return finding;
 }
 
-/// Guarantees, Node death: when all nodes die, durable children continue, and ordinary ones are gone.
-std::optional<Finding> audit_full_stop(const History& history, const std::vector<Remainder>& before,
+namespace {
+bool is_kept_by_file(const Recorder& recorder, const std::vector<Remainder>& all, int number) {
+  const auto& worker = *recorder.workers[number];
+  const int parent = recorder.parent_of(number);
+  if (all[number].is_durable) return true;
+  return worker.text("restart") != "temporary" &&
+         (parent < 0 || (!worker.has("crashes_with_parent") && is_kept_by_file(recorder, all, parent)));
+}
+}  // namespace
+
+/// Guarantees, Node death: when all nodes die, durable children continue, and ordinary ones are gone, unless
+/// a registry_file keeps them.
+std::optional<Finding> audit_full_stop(const Recorder& recorder, const History& history,
+                                       const std::vector<Remainder>& before,
                                        const std::vector<Remainder>& after) {
   for (std::size_t worker = 0; worker < before.size(); ++worker) {
     const auto& was = before[worker];
@@ -182,7 +196,10 @@ std::optional<Finding> audit_full_stop(const History& history, const std::vector
     const auto stored = [](const Remainder& left) {
       return std::tie(left.child, left.segments, left.table, left.view, left.metadata);
     };
-    if (was.is_durable ? stored(was) != stored(is) : is.child != 0)
+    const bool has_files = !recorder.program.config("registry_file").empty();
+    const auto kept = has_files ? was.child : 0;
+    const bool may_be_gone = !has_files || !is_kept_by_file(recorder, before, static_cast<int>(worker));
+    if (was.is_durable ? stored(was) != stored(is) : is.child != kept && !(may_be_gone && is.child == 0))
       return Finding{"full_stop",
                      "worker " + std::to_string(worker) + (is.exists ? " is not as before" : " is lost")};
   }

@@ -82,5 +82,6 @@ void require(bool holds, const char* rule, const Parts&... parts) {
 void audit_handlers(const Evidence& e);
 void audit_messages(const Evidence& e);
 void audit_children(const Evidence& e);
+void audit_erasures(const Evidence& e);
 
 }  // namespace processhub::programs

@@ -25,8 +25,8 @@ Interpreter::~Interpreter() {
 
 void Interpreter::on_start(StartReason reason) {
   const auto& worker = *recorder_.workers[worker_];
-  const bool is_durable =
-      child_ != 0 ? recorder_.starts_durable(recorder_.action(child_)) : worker.has("durable");
+  const bool is_durable = child_ != 0 ? recorder_.starts_durable(recorder_.action(child_))
+                                      : worker.has("durable") && !recorder_.lacks_store(ctx().node().name());
   Object object{0,
                 worker_,
                 child_,
@@ -35,13 +35,15 @@ void Interpreter::on_start(StartReason reason) {
                 ctx().role(),
                 ctx().generation(),
                 reason,
-                segments()};
+                segments(),
+                marks() != nullptr};
   if (recorder_.is_in_dead_host()) throw std::runtime_error("the host is dead");
   recorder_.write([&](History& history, Moment now) {
     object.began = now;
     object_ = &add_numbered(history.objects, std::move(object));
   });
   if (auto* count = derived_count()) *count = segments().size();
+  if (object_->is_new) check_new_fields();
   if (worker.has("subscribes")) ctx().subscribe(kTopic);
   if (worker.has("timer")) ctx().every(std::chrono::hours(1), [] {});
   run_hook("on_start");
@@ -58,6 +60,19 @@ void Interpreter::on_stop(StopReason reason) {
 }
 
 void Interpreter::on_role(Role /*role*/) { run_hook("on_role"); }
+
+/// Changing messages and state: an older class keeps the fields that it does not know.
+void Interpreter::check_new_fields() {
+  const auto entries = marks_of_entries();
+  const bool is_kept = recorder_.read([&](const History& history) {
+    auto expected = segments();
+    std::erase_if(expected, [&](Number one) { return !history.segment(one).run->object->is_new; });
+    return *marks() == expected && std::ranges::all_of(entries, [&](const auto& entry) {
+      return entry.second == (history.action(entry.first).origin->run->object->is_new ? entry.first : 0);
+    });
+  });
+  recorder_.expect(is_kept, "new_fields_stay", describe(*object_) + " finds a wrong value in a new field");
+}
 
 void Interpreter::run_hook(std::string_view name) {
   const auto& script = recorder_.workers[worker_]->part(name);
@@ -128,6 +143,7 @@ const Segment& Interpreter::segment_of(Cursor& cursor) {
   });
   if (!cursor.segment->writes) return *cursor.segment;
   segments().push_back(cursor.segment->number);
+  if (auto* own = marks()) own->push_back(cursor.segment->number);
   if (auto* count = derived_count())
     recorder_.expect(++*count == segments().size(), "all_or_nothing",
                      describe(cursor.run) + " finds an omitted member that was not undone");

@@ -22,8 +22,8 @@ struct SegmentCount {
   PROCESSHUB_FIELDS(segments)
 };
 
-/// One type for each worker of the program.
-WorkerTypes types_of(Recorder& recorder);
+/// One type for each worker of the program. The old version of a class lacks some fields.
+WorkerTypes types_of(Recorder& recorder, bool is_old = false);
 
 class Interpreter : public Worker {
  public:
@@ -52,6 +52,10 @@ class Interpreter : public Worker {
   virtual std::vector<Number>& segments() = 0;
   virtual std::set<Number> table() const = 0;
   virtual void put(Number action) = 0;
+  /// The segments that the new version has written; null in the old one.
+  virtual std::vector<Number>* marks() = 0;
+  /// By key. An entry that the new version has added has its key as its mark.
+  virtual std::map<Number, Number> marks_of_entries() const = 0;
   /// An omitted member that counts the segments; null if the state has none.
   virtual std::size_t* derived_count() { return nullptr; }
   bool is_busy() const { return ctx().now() < busy_until_; }
@@ -81,6 +85,7 @@ class Interpreter : public Worker {
   Result<Receipt> run_at_once(const CursorPtr& cursor);
   Task<Result<Receipt>> run_as_coroutine(CursorPtr cursor);
   void run_with_callbacks(const CursorPtr& cursor, const Reply<Receipt>& to);
+  void check_new_fields();
   void run_hook(std::string_view name);
   Task<> wait(Cursor& cursor, const Step& step);
   void open_gate();

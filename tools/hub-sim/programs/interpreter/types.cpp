@@ -5,10 +5,32 @@ namespace processhub::programs {
 
 namespace {
 
+// The new version of a class marks what it writes, in fields that the old one lacks.
+struct OldEntry {
+  int writes = 0;
+  PROCESSHUB_FIELDS(writes)
+};
+struct NewEntry {
+  int writes = 0;
+  Number mark = 0;
+  PROCESSHUB_FIELDS(writes, mark)
+};
+struct OldTableState {
+  std::vector<Number> segments{};
+  Table<Number, OldEntry> table{};
+  PROCESSHUB_FIELDS(segments, table)
+};
 struct TableState {
   std::vector<Number> segments{};
-  Table<Number, bool> table{};
-  PROCESSHUB_FIELDS(segments, table)
+  Table<Number, NewEntry> table{};
+  std::vector<Number> marks{};
+  PROCESSHUB_FIELDS(segments, table, marks)
+};
+struct PlainState {
+  std::vector<Number> segments{};
+  std::set<Number> table{};
+  std::vector<Number> marks{};
+  PROCESSHUB_FIELDS(segments, table, marks)
 };
 struct OmittingState {
   std::vector<Number> segments{};
@@ -48,7 +70,7 @@ class WithState : public Interpreter {
   State& state() { return state_; }
 
  private:
-  static constexpr bool kHasTable = std::is_same_v<State, TableState>;
+  static constexpr bool kHasTable = std::is_same_v<State, TableState> || std::is_same_v<State, OldTableState>;
 
   std::vector<Number>& segments() override { return state_.segments; }
   std::set<Number> table() const override {
@@ -60,11 +82,31 @@ class WithState : public Interpreter {
       return state_.table;
     }
   }
+  /// It also changes the first entry, which another version may have written.
   void put(Number action) override {
-    if constexpr (kHasTable)
-      state_.table.put(action, true);
-    else
+    if constexpr (kHasTable) {
+      if (!state_.table.empty()) {
+        auto first = *state_.table.begin();
+        ++first.second.writes;
+        state_.table.put(first.first, first.second);
+      }
+      if constexpr (std::is_same_v<State, TableState>)
+        state_.table.put(action, {0, action});
+      else
+        state_.table.put(action, {});
+    } else {
       state_.table.insert(action);
+    }
+  }
+  std::vector<Number>* marks() override {
+    if constexpr (requires { state_.marks; }) return &state_.marks;
+    return nullptr;
+  }
+  std::map<Number, Number> marks_of_entries() const override {
+    std::map<Number, Number> all;
+    if constexpr (std::is_same_v<State, TableState>)
+      for (const auto& [action, entry] : state_.table) all[action] = entry.mark;
+    return all;
   }
   std::size_t* derived_count() override {
     if constexpr (std::is_same_v<State, OmittingState>) return &state_.count;
@@ -97,13 +139,15 @@ bool uses_raw_handler(const Step& step) {
 
 }  // namespace
 
-WorkerTypes types_of(Recorder& recorder) {
+WorkerTypes types_of(Recorder& recorder, bool is_old) {
   WorkerTypes types;
   for (int number = 0; number < std::ssize(recorder.workers); ++number) {
     const auto& worker = *recorder.workers[number];
-    auto type = worker.text("state") == "table"     ? class_with<TableState>(recorder, number)
-                : worker.text("state") == "omitted" ? class_with<OmittingState>(recorder, number)
-                                                    : class_with<Contents>(recorder, number);
+    const auto make = worker.text("state") == "omitted" ? class_with<OmittingState>
+                      : worker.text("state") == "table"
+                          ? (is_old ? class_with<OldTableState> : class_with<TableState>)
+                          : (is_old ? class_with<Contents> : class_with<PlainState>);
+    auto type = make(recorder, number);
     if (!worker.has("view")) type.view = {};
     if (!uses_raw_handler(recorder.program.root)) type.raw = nullptr;
     if (worker.has("entity"))

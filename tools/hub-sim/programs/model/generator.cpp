@@ -17,7 +17,8 @@ using Weights = std::vector<std::pair<std::string, int>>;
 const Weights kOutsideSteps{{"call", 12}, {"send", 8}, {"cast", 4}, {"publish", 4}, {"broadcast", 1}, {"repeat", 2},
     {"inspect", 1}, {"ensure", 3}, {"start", 1}, {"stop", 2}, {"restart", 2}, {"migrate", 3}, {"metadata", 1},
     {"join", 3}, {"leave", 3}, {"drain", 1}, {"undrain", 1}};
-const Weights kFaultSteps{{"crash", 4}, {"vanish", 1}, {"pause", 1}, {"isolate", 3}, {"cut_store", 2}, {"heal", 3}};
+const Weights kFaultSteps{{"crash", 4}, {"vanish", 1}, {"pause", 1}, {"isolate", 3}, {"cut_store", 2}, {"heal", 3},
+    {"full_stop", 2}, {"copy_file", 1}};
 const Weights kScriptSteps{{"put", 8}, {"call", 8}, {"send", 8}, {"cast", 3}, {"ask", 3}, {"remind", 5}, {"publish", 2},
     {"broadcast", 1}, {"call_all", 1}, {"forget_reminder", 1}, {"subscribe", 1}, {"unsubscribe", 1}, {"ensure", 3},
     {"start", 1}, {"stop", 2}, {"restart", 1}, {"migrate", 2}, {"metadata", 1}, {"lock", 1}, {"operate", 1}, {"look", 1},
@@ -33,7 +34,10 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "join leave migrate restart worker.parent config.redundancy", "task gate open users await",
     "call await task on_stop worker.idle sleep",
     "migrate restart at_home config.redundancy cluster.worker_turn_max cluster.worker_stop_max",
-    "call task sleep successors ensure.ordinary crash"};
+    "call task sleep successors ensure.ordinary crash",
+    "join leave migrate put cluster.old join.old worker.state",
+    "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
+    "full_stop join join.storeless worker.entity"};
 // clang-format on
 
 class Generator {
@@ -83,6 +87,7 @@ class Generator {
 
   Step cluster() {
     Step step{"cluster", {{"nodes", std::to_string(nodes_)}, {"seed", std::to_string(between(1, 9'999))}}};
+    offer(step, "old", 0.5, {"1", "2"});
     offer(step, "store_delay_max", 1, {"5ms", "10ms", "40ms"});
     offer(step, "worker_turn_max", 0.7, {"2ms", "10ms"});
     offer(step, "worker_stop_max", 0.7, {"5ms", "30ms"});
@@ -101,6 +106,7 @@ class Generator {
     offer(step, "partition_tolerance", 0.5,
           {"majority_quorum", "majority_quorum", "dynamic_quorum", "static_quorum"});
     offer(step, "turn_batch", 0.3, {"1", "3"});
+    if (has_faults_) offer(step, "registry_file", 0.5, {"simulated"});
     offer(step, "send_attempts", 1, {"1", "3"});
     return step;
   }
@@ -175,6 +181,10 @@ class Generator {
     if (step.is("call cast send")) offer(step, "client", 0.3);
     if (step.is("isolate")) offer(step, "with_store", 0.7);
     if (step.is("join") && rng_.chance(0.5)) step.options["again"];
+    if (step.is("join")) offer(step, "old", 0.5);
+    if (step.is("join") && has_faults_) offer(step, "storeless", 0.3);
+    if (step.is("join full_stop") && has_faults_) offer(step, "file", 0.6, {"old", "missing"});
+    if (step.is("full_stop") && rng_.chance(0.5)) step.options["all"];
     return step;
   }
 

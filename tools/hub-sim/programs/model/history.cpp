@@ -45,6 +45,7 @@ std::string History::str() const {
                                                                   one.error->message)
                                                     : "ok " + one.detail));
   }
+  for (const auto& one : erasures.value_or(std::vector<Erasure>())) events.emplace(one.logged, one.line);
   events.erase(kNotYet);
   std::string out;
   for (const auto& [at, text] : events)

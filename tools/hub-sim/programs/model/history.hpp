@@ -32,6 +32,7 @@ struct Object {
   Generation generation{};
   StartReason reason = StartReason::first;
   std::vector<Number> loaded{};  ///< the segments in its state at its start
+  bool is_new = false;           ///< the version of its class
   std::optional<StopReason> stop_reason{};
   Moment began = kNotYet;
   Moment stopped = kNotYet;  ///< its on_stop
@@ -84,6 +85,13 @@ struct Action {
   bool has_succeeded() const { return is_done() && !error; }
 };
 
+/// A node has logged that it erases a worker's durable data.
+struct Erasure {
+  int worker = 0;
+  std::string line{};
+  Moment logged{};
+};
+
 /// A broken rule.
 struct Finding {
   std::string rule{};
@@ -95,7 +103,8 @@ struct History {
   std::deque<Run> runs{};
   std::deque<Segment> segments{};
   std::deque<Action> actions{};
-  std::vector<Finding> findings{};  ///< that the worker's own code has noticed
+  std::optional<std::vector<Erasure>> erasures{};  ///< nothing: the world does not read the logs
+  std::vector<Finding> findings{};                 ///< that the worker's own code has noticed
 
   const Run& run(Number number) const { return runs.at(number - 1); }
   const Segment& segment(Number number) const { return segments.at(number - 1); }

@@ -10,7 +10,7 @@ namespace processhub::programs {
 
 namespace {
 
-constexpr std::string_view kFaultVerbs = "faults crash vanish pause isolate cut_store";
+constexpr std::string_view kFaultVerbs = "faults crash vanish pause isolate cut_store full_stop copy_file";
 constexpr std::string_view kOtherVerbs =
     "cluster config worker on_start on_stop on_role wait join leave drain undrain heal repeat inspect "
     "call call_all cast send ask publish broadcast remind forget_reminder subscribe unsubscribe "
@@ -24,7 +24,7 @@ constexpr std::string_view kOptions =
     "view "
     "defers_moves timer subscribes to via at_home awaited client with_store again only ms far node ordinary "
     "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
-    "user traced";
+    "user traced old storeless file";
 
 bool is_option(const std::string& name, const std::string& value) {
   static const std::map<std::string_view, std::string_view> kChoices{
@@ -35,6 +35,7 @@ bool is_option(const std::string& name, const std::string& value) {
       {"executor", "process dedicated"},
       {"by", "ids prefix parent tag"},
       {"far", "delay date"},
+      {"file", "old missing"},
       {"misfit", "name body"}};
   if (const auto choices = kChoices.find(name); choices != kChoices.end())
     return Step{value}.is(choices->second);
@@ -129,7 +130,8 @@ std::vector<const Step*> Program::workers() const {
 }
 
 bool Program::is_calm() const {
-  return std::ranges::none_of(root.body, [](const Step& step) { return step.is(kFaultVerbs); });
+  return std::ranges::none_of(root.body,
+                              [](const Step& step) { return step.is(kFaultVerbs) || step.has("storeless"); });
 }
 
 }  // namespace processhub::programs

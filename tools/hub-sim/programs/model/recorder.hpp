@@ -57,6 +57,7 @@ class Recorder {
   std::function<Moment()> clock{};
   /// A simulated host that has been killed still runs to the end of its step.
   std::function<bool()> is_in_dead_host = [] { return false; };
+  std::function<bool(std::string_view node)> lacks_store = [](std::string_view) { return false; };
   /// How much longer than in the simulator a change may take to reach all nodes. Only the player's thread.
   Moment slack{};
   /// The program has ended: hooks run no script any more.
