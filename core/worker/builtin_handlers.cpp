@@ -10,6 +10,7 @@ void handle_stop(Worker& /*worker*/, Delivery& delivery) {
   auto* const durable = running_code.turn->durable();
   if (durable != nullptr && !delivery.body.empty())
     if (const auto number = decode<std::uint64_t>(delivery.body)) durable->give_up_interrupted(*number);
+  if (durable != nullptr) durable->was_told_to_stop = true;
   running_code.turn->stop_self();
   processhub::detail::answer(delivery, Result<void>());
 }

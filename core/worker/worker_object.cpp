@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/api/state/field_review.hpp"
 #include "core/base/mutation.hpp"
 #include "core/worker/cell_link.hpp"
 #include "processhub/message.hpp"
@@ -56,15 +57,6 @@ std::unique_ptr<Worker> make_worker(const ChildSpec& spec, const WorkerClass* wo
 
 namespace processhub::runtime {
 
-namespace {
-bool is_read_by_position(processhub::detail::ShapeOf of, std::string_view stored) {
-  using processhub::detail::Shape;
-  const auto shape = of != nullptr ? of() : Shape();
-  return shape.kind == Shape::Kind::record && !declares_former_state(shape) && stored.size() > 1 &&
-         !processhub::detail::StateAccess::has_names(of, stored);
-}
-}  // namespace
-
 void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_refused) {
   PH_CHECK(!worker_);
   const InPlace constructing("the constructor");
@@ -88,20 +80,20 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
     if (services().concerns().is_first_warning("loads " + worker_class()->type + ' ' + std::string(name)))
       services().warn(describe() + ": " + text);
   });
+  const auto shape = worker_class()->state_shape;
+  const auto fitted = is_stored ? state::fit_stored_list(*state, shape) : std::nullopt;
+  const auto& loaded = fitted ? *fitted : *state;
   {
     const processhub::detail::UsesTableStorage tables(stored_tables());
-    worker_class()->load(*worker_, *state);
+    worker_class()->load(*worker_, loaded);
   }
+  if (is_stored && shape != nullptr && durable_->has_unread_tables())
+    for (const auto table : state::dropped_tables(*state, loaded, shape)) durable_->drop_table(table);
   if (stored_tables() != nullptr) durable_->on_tables_loaded();
   state_refused = false;
   // Saved at once, while the class still has the fields that the arrays in the record stand for.
   if (!durable_ || !worker_class()->check_state) return;
   if (processhub::detail::StateAccess::gains_names(*state, record())) durable_->note_change();
-  if (is_stored && is_read_by_position(worker_class()->state_shape, *state))
-    doubts.report(
-        {},
-        "its stored state is a list, whose elements are loaded into the fields in their order; if the "
-        "whole list belongs in one field, declare ph_bare_value");
 }
 
 void WorkerObject::start(StartReason reason) {

@@ -164,3 +164,9 @@ class ChangedClassTest(unittest.TestCase):
         keeper.load(packb({'lines': [{'sku': sku, 'amount': 2} for sku in 'ab']}))
         self.assertEqual(len(keeper.type.warnings), 1)
         self.assertIn("unknown field 'amount' and lacks 'count'", keeper.type.warnings[0])
+
+    def test_a_bare_list_is_loaded_with_a_warning_unless_elements_would_be_lost(self):
+        keeper = Keeper(Line)
+        self.assertRaisesRegex(ValueError, 'declare ph_bare_value', keeper.load, packb(['a', 2, 3]))
+        self.assertEqual(keeper.load(packb(['a', 2])), Line('a', 2))
+        self.assertIn('the stored state is a list', keeper.type.warnings[0])

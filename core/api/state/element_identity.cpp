@@ -7,6 +7,7 @@ namespace processhub::state {
 
 namespace {
 
+constexpr std::size_t kFewAppended = 8;
 constexpr char kById = 'i';
 constexpr char kByLabel = 'l';
 
@@ -62,7 +63,11 @@ bool keeps_order(const Groups& by_content, std::size_t size) {
 std::vector<std::uint32_t> origins(std::span<const Object> stored, std::span<const Object> before,
                                    std::span<const Object> now, ShapeOf element) {
   std::vector<std::uint32_t> from(now.size(), kNewElement);
-  if (now.size() >= before.size() && std::ranges::equal(before, now.first(before.size()))) {
+  // The usual case. An equal element may as well have been inserted at the front.
+  const auto is_new = [&](const Object& one) { return std::ranges::find(before, one) == before.end(); };
+  if (now.size() >= before.size() && now.size() - before.size() <= kFewAppended &&
+      std::ranges::equal(before, now.first(before.size())) &&
+      std::ranges::all_of(now.subspan(before.size()), is_new)) {
     for (std::uint32_t at = 0; at < before.size(); ++at) from[at] = at;
     return from;
   }

@@ -72,14 +72,67 @@ bool begins_with_first_field(std::string_view stored, const Shape& record) {
          stored.substr(2).starts_with(name);
 }
 
+/// By its structure alone.
+bool may_be(const Object& value, ShapeOf of) {
+  using Kind = Shape::Kind;
+  const auto shape = value_shape(of);
+  if (shape.kind == Kind::any || shape.kind == Kind::removed) return true;
+  if (value.is_nil()) return of().kind == Kind::optional;
+  if (value.type == msgpack::type::MAP)
+    return shape.kind == Kind::record ||
+           (shape.kind == Kind::map &&
+            std::all_of(begin(value.via.map), end(value.via.map),
+                        [&](const auto& pair) { return may_be(pair.val, shape.parts[1]); }));
+  const bool is_text = value.type == msgpack::type::STR || value.type == msgpack::type::BIN;
+  if (value.type != msgpack::type::ARRAY)
+    return shape.kind < Kind::list &&
+           (shape.kind == Kind::enumeration || is_text == (shape.kind == Kind::text));
+  const auto& array = value.via.array;
+  if (shape.kind == Kind::map) return array.size == 2 && name_in(array.ptr[0]) == detail::kTableLabel;
+  if (shape.kind < Kind::list || (shape.kind == Kind::record && array.size == 0)) return false;
+  for (std::uint32_t at = 0; at < array.size; ++at)
+    if (!may_be(array.ptr[at], shape_of_element(shape, array, at))) return false;
+  return true;
+}
+
 /// A struct that moved before its class declared the bare value has no names.
-bool is_bare_value(const Object& stored, const Shape& record) {
-  if (stored.type == msgpack::type::MAP) return field_in(stored, record, record.bare_value) == nullptr;
-  if (stored.type != msgpack::type::ARRAY) return true;
-  const auto field = value_shape(record.parts[field_index(record, record.bare_value)]);
-  if (field.kind == Shape::Kind::map)
-    return stored.via.array.size == 2 && name_in(stored.via.array.ptr[0]) == detail::kTableLabel;
-  return field.kind == Shape::Kind::any || !field.parts.empty();
+bool is_bare_value(const Object& stored, ShapeOf of) {
+  const auto record = value_shape(of);
+  const bool fits_field = may_be(stored, record.parts[field_index(record, record.bare_value)]);
+  if (stored.type != msgpack::type::MAP) return fits_field || !may_be(stored, of);
+  if (field_in(stored, record, record.bare_value) != nullptr) return false;
+  const auto* known = std::find_if(begin(stored.via.map), end(stored.via.map), [&](const auto& pair) {
+    return shape_at_key(record, pair.key) != nullptr;
+  });
+  if (known == end(stored.via.map)) return true;
+  if (fits_field && doubts != nullptr)
+    doubts->report(record.name,
+                   fmt::format("a stored map is loaded into '{}' as a bare value, though {} is a field of {}",
+                               record.bare_value, quoted_name(name_in(known->key)), record.name));
+  return fits_field;
+}
+
+void collect_tables(const Object& value, std::set<std::uint32_t>& tables) {
+  if (value.type == msgpack::type::MAP)
+    for (const auto& pair : value.via.map) collect_tables(pair.val, tables);
+  if (value.type != msgpack::type::ARRAY) return;
+  const auto& array = value.via.array;
+  if (array.size == 2 && name_in(array.ptr[0]) == detail::kTableLabel &&
+      array.ptr[1].type == msgpack::type::POSITIVE_INTEGER)
+    tables.insert(static_cast<std::uint32_t>(array.ptr[1].via.u64));
+  for (const auto& element : array) collect_tables(element, tables);
+}
+
+[[noreturn]] void refuse_state(std::string_view found, const Shape& record) {
+  throw std::invalid_argument(
+      fmt::format("the stored state has {}, and none of the fields of {} ({}); it is kept. To load it into a "
+                  "field, declare ph_bare_value or ph_renamed; to discard it, ph_dropped",
+                  found, record.name, record.fields));
+}
+
+bool is_array(std::string_view encoded) {
+  const auto tag = encoded.empty() ? 0U : static_cast<unsigned char>(encoded[0]);
+  return (tag & 0xf0U) == 0x90U || tag == 0xdcU || tag == 0xddU;
 }
 
 }  // namespace
@@ -89,6 +142,31 @@ Bytes reviewed(std::string_view stored, ShapeOf shape) {
   msgpack::packer<Sink> out(sink);
   pack_reviewed(out, detail::Unpacked(stored).get(), shape);
   return std::move(sink.out);
+}
+
+std::optional<Bytes> fit_stored_list(std::string_view stored, ShapeOf shape) {
+  const auto record = value_shape(shape);
+  if (record.kind != Shape::Kind::record || !record.bare_value.empty() || !is_array(stored))
+    return std::nullopt;
+  const auto size = detail::Unpacked(stored).get().via.array.size;
+  if (size > record.parts.size() && record.dropped == kDropsAll) return Bytes("\x80");
+  if (size > record.parts.size()) refuse_state(fmt::format("a list of {} values", size), record);
+  if (size != 0 && doubts != nullptr && !detail::StateAccess::fit(shape, stored))
+    doubts->report(
+        {},
+        "its stored state is a list, whose elements are loaded into the fields in their order; if the "
+        "whole list belongs in one field, declare ph_bare_value");
+  return std::nullopt;
+}
+
+std::set<std::uint32_t> dropped_tables(std::string_view stored, std::string_view loaded, ShapeOf shape) {
+  std::set<std::uint32_t> all;
+  std::set<std::uint32_t> kept;
+  collect_tables(detail::Unpacked(stored).get(), all);
+  const auto understood = reviewed(detail::StateAccess::fit(shape, loaded).value_or(Bytes(loaded)), shape);
+  collect_tables(detail::Unpacked(understood).get(), kept);
+  std::erase_if(all, [&](std::uint32_t table) { return kept.contains(table); });
+  return all;
 }
 
 }  // namespace state
@@ -102,15 +180,14 @@ std::optional<Bytes> detail::StateAccess::fit(ShapeOf shape, std::string_view st
   const auto record = value_shape(shape);
   if (record.kind != Shape::Kind::record || record.parts.empty()) return std::nullopt;
   if (record.bare_value.empty() && begins_with_first_field(stored, record)) return std::nullopt;
-  const auto tag = stored.empty() ? 0U : static_cast<unsigned char>(stored[0]);
-  const bool is_array = (tag & 0xf0U) == 0x90U || tag == 0xdcU || tag == 0xddU;
-  if (is_array && !declares_former_state(record)) return std::nullopt;
+  if (is_array(stored) && !declares_former_state(record)) return std::nullopt;
   const Unpacked unpacked(stored);
   const auto& root = unpacked.get();
   if (root.is_nil() && shape().kind == Shape::Kind::optional) return std::nullopt;
   if (!record.bare_value.empty())
-    return is_bare_value(root, record) ? std::optional('\x81' + encode(record.bare_value) + Bytes(stored))
-                                       : std::nullopt;
+    return is_bare_value(root, shape) ? std::optional('\x81' + encode(record.bare_value) + Bytes(stored))
+                                      : std::nullopt;
+  if (root.type == msgpack::type::ARRAY && may_be(root, shape)) return std::nullopt;
   std::string found = "a bare value";
   if (root.type == msgpack::type::MAP) {
     const auto& map = root.via.map;
@@ -121,10 +198,7 @@ std::optional<Bytes> detail::StateAccess::fit(ShapeOf shape, std::string_view st
     found = stray->key.type == msgpack::type::STR ? quoted_name(name_in(stray->key)) : "a map";
   }
   if (record.dropped == kDropsAll) return Bytes("\x80");
-  throw std::invalid_argument(
-      fmt::format("the stored state has {}, and none of the fields of {} ({}); it is kept. To load it into a "
-                  "field, declare ph_bare_value or ph_renamed; to discard it, ph_dropped",
-                  found, record.name, record.fields));
+  refuse_state(found, record);
 }
 
 }  // namespace processhub

@@ -173,6 +173,13 @@ void Activations::list(std::vector<Concern>& out) const {
 
 // -- workers
 
+void Activations::note_erasure(const std::string& id, bool was_told_to_stop) {
+  const auto cause = was_told_to_stop                                          ? Removal::entity_stopped
+                     : placement_.facts().partitions().types().is_workflow(id) ? Removal::keep_passed
+                                                                               : Removal::entity_ended;
+  ctx_.note(LogPart::children, LogLevel::info, erasure_text(cause), id);
+}
+
 void Activations::on_activating(effect::StartWorker& start) const {
   const auto& kind = *start.spec->spec.kind;
   start.reentrant = types_.at(kind.type).reentrant;
@@ -238,8 +245,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   } else if (is_displaced && !was_up && down.outcome != store::Outcome::overloaded) {
     back_off(id, {});
   }
-  if (down.has_erased_state)
-    ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::entity_stopped), id);
+  if (down.has_erased_state) note_erasure(id, down.was_told_to_stop);
   if (down.made_no_progress)
     note_no_progress(id);
   else

@@ -24,6 +24,8 @@ enum class Removal : std::uint8_t {
   config_files,
   removed_elsewhere,
   entity_stopped,
+  entity_ended,
+  keep_passed,
 };
 
 constexpr bool may_concern_durable(Removal cause) { return cause >= Removal::settled_by_store; }
@@ -33,9 +35,9 @@ inline std::string erasure_text(Removal cause) {
   const auto text = [](const char* why) { return std::string("erased from the store, because ") + why; };
   switch (cause) {
     case Removal::stopped:
-      return text("it was stopped");
+      return text("it or an ancestor was stopped");
     case Removal::finished:
-      return text("it or its parent has finished, or that parent is temporary and has crashed");
+      return text("it or an ancestor has finished: by finish, stop_self, or the crash of a temporary child");
     case Removal::with_parent:
       return text("its parent has ended");
     case Removal::rolled_back:
@@ -45,7 +47,11 @@ inline std::string erasure_text(Removal cause) {
     case Removal::config_files:
       return text("its section in the config files was removed or has another type");
     case Removal::entity_stopped:
-      return text("it was stopped, has called stop_self, or is a workflow whose keep has passed");
+      return text("it was stopped or reset");
+    case Removal::entity_ended:
+      return text("it has called stop_self");
+    case Removal::keep_passed:
+      return text("its keep has passed");
     default:
       return text("another node has removed it");
   }

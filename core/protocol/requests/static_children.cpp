@@ -53,6 +53,7 @@ void StaticChildren::merge(const StaticValue& value) {
   }
   if (mine.version > 0) digest_ -= value_hash(mine);
   mine = value;
+  from_file_.erase(value.id);
   registry_sync_.saver().on_static(value);
   erased_elsewhere_.erase(value.id);
   digest_ += value_hash(mine);
@@ -67,6 +68,7 @@ void StaticChildren::restore(const RegistryUpdate& file) {
   for (const auto& value : file.changes.statics) {
     if (temporary.contains(value.id)) continue;
     merge(value);
+    from_file_.insert(value.id);
     if (!value.stopped) writers.insert(value.writer.name());
   }
   for (const auto& name : file.names)
@@ -207,7 +209,9 @@ bool StaticChildren::runs_otherwise(std::size_t index) const {
 
 /// Only once the node whose file had it is back without it: one that is away may still have it.
 bool StaticChildren::runs_without_file(const StaticValue& value) const {
-  if (value.stopped || registry_.winner(value.id) == nullptr || somebody_declares(value.id)) return false;
+  const auto* child = registry_.winner(value.id);
+  if (value.stopped || child == nullptr || somebody_declares(value.id)) return false;
+  if (from_file_.contains(value.id) && !registry_.restored_seen().contains(child->uid)) return false;
   const auto name = value.writer.name();
   bool may_return = false;
   for (const auto& [node, member] : membership_.members()) {

@@ -132,6 +132,8 @@ class StaticChildren {
   std::set<std::string> erased_elsewhere_{};     ///< since their values last changed
   std::set<std::string, std::less<>> unable_{};  ///< reported: no node can run them, or no parent is there
   std::vector<std::string> former_names_{};
+  std::set<std::string>
+      from_file_{};  ///< their values, which say nothing of a child that the file has not seen
   std::map<std::string, StaticValue> overruled_{};  ///< by another value, while this node restores its file
   std::uint64_t digest_ = 0;
 };

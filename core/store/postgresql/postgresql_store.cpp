@@ -154,7 +154,7 @@ class PostgresqlBackend final : public Backend {
   }
 
   void prepare_functions() {
-    has_dropped_leftovers_ = drop_leftovers(db_, format_) || has_dropped_leftovers_;
+    if (drop_leftovers(db_, format_)) polls_to_report_restore_ = 600;
     update_functions(db_, format_);
     can_write_ = db_.holds("SELECT has_function_privilege(to_regproc('processhub_write'), 'EXECUTE')");
   }
@@ -290,7 +290,7 @@ class PostgresqlBackend final : public Backend {
     const auto node = binary_values(look.node.name(), look.node.incarnation(), kAliveTime, id_);
     db_.queue(kPostgresqlHear, node, [this, &look, &answer](const Rows& heard) {
       format_ = answer.format;
-      if (std::exchange(has_dropped_leftovers_, false))
+      if (polls_to_report_restore_ > 0 && format_ < kLatestFormat && --polls_to_report_restore_ > 0)
         answer.findings.push_back(
             {"store_restored",
              "a backup of format " + std::to_string(format_) +
@@ -328,7 +328,7 @@ WHERE changed > $1 ORDER BY changed LIMIT $2)sql";
   TotalsReader totals_{};
   LockedRows locked_{};
   bool suspects_stall_ = false;
-  bool has_dropped_leftovers_ = false;  ///< and no poll has reported that yet
+  int polls_to_report_restore_ = 0;
   // Of the current batch.
   std::vector<Answer> answers_{};
   Tasks tasks_{};

@@ -25,6 +25,11 @@ class DurableContext : public DurableLife {
   bool is_saved() const { return saves.is_saved(); }
   std::uint64_t stored_revision() const { return saves.done(); }
   processhub::detail::TableStorage& table_storage() { return transactions().tables; }
+  bool has_unread_tables() const { return transactions_ && transactions_->tables.has_unread(); }
+  /// With the next save.
+  void drop_table(std::uint32_t table) {
+    transactions().tables.read(table, [](auto, auto) {});
+  }
   void on_tables_loaded() { transactions().tables.forget_pages(); }
   bool uses_transactions() const { return transactions_ != nullptr; }
   bool has_outdated_view() { return transactions().view().is_outdated(); }
@@ -53,6 +58,7 @@ class DurableContext : public DurableLife {
     if (!is_passive()) transactions().inbox.ring(was_edited);
   }
   bool is_inbox_idle() const { return !transactions_ || transactions_->inbox.is_idle(); }
+  Inbox& inbox() { return transactions().inbox; }
   void give_up_interrupted(std::uint64_t message) { transactions().inbox.give_up_interrupted(message); }
   /// Before stop_self(). False: the running handler is a duplicate, and must not stop the worker.
   bool admit_stop() {

@@ -149,6 +149,7 @@ void DurableTurn::discard_output() {
 void DurableTurn::describe_end(protocol::event::WorkerDown& down) const {
   describe_crash(down);
   down.has_erased_state = had_stored_state_ && saves.is_entity() && saves.is_saved();
+  down.was_told_to_stop = was_told_to_stop;
   // The row of an entity without a state may be purged.
   if (!has_ended_child() && (recovered() || saves.has_saved())) down.revision = saves.done();
   if (down.exit != protocol::WorkerExit::displaced) return;

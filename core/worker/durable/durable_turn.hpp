@@ -22,6 +22,7 @@ class DurableTurn final : public DurableContext {
   // Kept for the cell, so that ordinary workers do not pay for them.
   SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
   bool has_subscribed = false;
+  bool was_told_to_stop = false;
 
   // -- the opening of a turn
   enum class Opening : std::uint8_t {

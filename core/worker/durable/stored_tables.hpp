@@ -24,6 +24,9 @@ class StoredTables final : public processhub::detail::TableStorage {
   void set_last(std::uint32_t last) { last_ = last; }
   void add_page(const std::vector<store::TableEntry>& entries);
   /// The state has been loaded: what is left belongs to fields that this class does not have.
+  bool has_unread() const {
+    return std::ranges::any_of(pages_, [this](const auto& table) { return !stored_.contains(table.first); });
+  }
   void forget_pages() { pages_ = {}; }
   /// Some table had unsaved changes when the state was last looked at.
   bool take_change() { return std::exchange(changed_, false); }

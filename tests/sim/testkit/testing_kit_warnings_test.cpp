@@ -28,6 +28,8 @@ struct Counter : ph::Worker {
   State& state() { return kept; }
   int touch(Touch /*message*/) {
     if constexpr (requires { kept.touches; }) return ++kept.touches;
+    if constexpr (requires { kept.resize(3); }) kept.resize(kept.size() + 3);
+    if constexpr (requires { kept.size(); }) return static_cast<int>(kept.size());
     return 0;
   }
   State kept{};
@@ -77,6 +79,14 @@ TEST_CASE("warnings: a refused state is still there for the class that understan
   CHECK(node.call("a", "counter/1", Touch{}).error().message.find("ph_bare_value") != std::string::npos);
   node.restart("a", types_of<Before>());
   CHECK(node.call("a", "counter/1", Touch{}).value() == 2);
+}
+
+TEST_CASE("warnings: a stored list with more elements than the class has fields is refused") {
+  Node node;
+  node.restart("a", types_of<std::vector<int>>());
+  REQUIRE(node.call("a", "counter/1", Touch{}));
+  node.restart("a", types_of<Before>());
+  CHECK(node.call("a", "counter/1", Touch{}).error().message.find("a list of 3 values") != std::string::npos);
 }
 
 TEST_CASE("warnings: a step's result with an omitted member is reported once") {

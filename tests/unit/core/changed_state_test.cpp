@@ -74,6 +74,13 @@ TEST_CASE("changed state: dropped fields are not saved again") {
   CHECK(Kept<DropsSeats>(stored).record() == encode_named(DropsSeats{3}));
 }
 
+TEST_CASE("changed state: a struct that moves from a class without the declaration is no bare value") {
+  CHECK(Kept<BeginsAgain>(encode(Unrelated{100})).state().total == 100);
+  CHECK(Kept<BeginsAgain>(encode(std::vector<std::string>{"a list"})).state().total == 7);
+  for (const auto& lines : {std::vector<Line>(), {{"tea", 1}}})
+    CHECK(encode(Kept<Wrapper<std::vector<Line>>>(encode(std::tuple(lines))).state().value) == encode(lines));
+}
+
 TEST_CASE("changed state: only a field that looks renamed causes a warning, at any depth") {
   const auto stored = encode_named(Cart<Line>{{{1, {{"tea", 2}}}}});
   const auto warnings = warnings_about<Cart<RenamedLine>>(stored);

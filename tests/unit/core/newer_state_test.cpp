@@ -106,6 +106,8 @@ TEST_CASE("elements of a list keep what is theirs when others come and go") {
   // Some are gone and one is another: whose gift it was nobody can say, and none is made up.
   CHECK(items([&](auto& l) { l = {{"milk", 9}}; }) == Items{{"milk", 9, ""}});
   CHECK(items([&](auto& l) { l[1] = salt; }) == Items{tea, new_salt, rice});
+  const v2::Item new_tea{"tea", 1, ""};
+  CHECK(items([](auto& l) { l.push_back(l[0]); }) == Items{new_tea, milk, rice, new_tea});
   CHECK(items([](auto& l) { l.clear(); }).empty());
 }
 

@@ -50,7 +50,7 @@ class StateType:
 
     def root_class(self, cls: Any) -> RootClass:
         if cls not in self._root_classes:
-            self._root_classes[cls] = RootClass(cls)
+            self._root_classes[cls] = RootClass(cls, self.warn)
         return self._root_classes[cls]
 
     def warn(self, text: str, kind: Any = None) -> None:

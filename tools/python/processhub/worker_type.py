@@ -3,7 +3,7 @@
 import inspect
 from typing import Any, Callable, Iterable
 
-from processhub.binding import Fields, Misfit, MessageReaders, hints_of
+from processhub.binding import Fields, Misfit, MessageReaders, Readers, hints_of
 from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, VIEW_MARK, HandlerOptions
 from processhub.encoding import encoder
 from processhub.schemas import schemas_of
@@ -18,7 +18,7 @@ def _is_coroutine(function: Any) -> bool:
     return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(inspect.unwrap(function))
 
 
-def _fields_of(readers: MessageReaders, method: Callable[..., Any], where: str) -> Fields:
+def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fields:
     try:
         return readers.of_parameters(method)
     except (TypeError, NameError) as error:
@@ -58,7 +58,7 @@ class WorkerType:
         self.has_may_move = hasattr(cls, 'may_move')
         constructor = getattr(cls, '__init__')
         self._args = (Fields(readers, {}, []) if constructor is object.__init__
-                      else _fields_of(readers, constructor, f'{cls.__name__}.__init__'))
+                      else _fields_of(Readers(), constructor, f'{cls.__name__}.__init__'))
         for hook in SYNCHRONOUS_HOOKS:
             if _is_coroutine(getattr(cls, hook, None)):
                 raise TypeError(f'{cls.__name__}.{hook} cannot be `async def`')

@@ -29,9 +29,8 @@ bool has_cause(const Evidence& e, const Erasure& erasure) {
     return false;
   };
   const auto ends_family = [&](const Action& end) { return is_at_or_below(e, erasure.worker, end.worker); };
-  if (e.recorder.is_entity(erasure.worker))
-    return happened("stop", stops_family) || happened("stop_self", is_own);
-  if (says("it was stopped")) return happened("stop", stops_family);
+  if (says("has called stop_self")) return happened("stop_self", is_own);
+  if (says("was stopped")) return happened("stop", stops_family);
   if (says("has finished"))
     return happened("finish stop_self", ends_family) ||
            has_temporary_ancestor_that_crashes(e, erasure.worker);
