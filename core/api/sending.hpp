@@ -52,6 +52,8 @@ Result<Bytes> embeddable_value(std::string_view msgpack);
 Bytes answer_body(const std::string& label, const Result<Bytes>& answer);
 /// The store answers a message that an operator drops. The tag is this text before that of the message.
 inline constexpr std::string_view kDroppedTag = "ph.dropped-";
+/// A workflow sends itself a signal with such a tag to make it a dead letter.
+inline constexpr std::string_view kUntakenTag = "ph.untaken-";
 /// A SendAnswer with that error. The label is always a str32, because PostgreSQL builds the same bytes.
 Bytes dropped_body(std::string_view label);
 

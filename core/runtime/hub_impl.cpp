@@ -331,8 +331,7 @@ std::vector<protocol::Concern> Hub::Impl::concerns() const {
     all.push_back({"otlp_collector", false, std::move(failure),
                    "check the collector's log, otlp_endpoint and OTEL_EXPORTER_OTLP_HEADERS"});
   const auto& workers = node().workers();
-  if (auto waits =
-          workers->blocking_jobs().concern(workers->limits().blocking_threads, workers->executor().now()))
+  if (auto waits = workers->blocking_jobs().concern(workers->executor().now()))
     all.push_back(std::move(*waits));
   const auto* writer = node().registry_writer();
   if (const auto trouble = writer != nullptr ? writer->trouble() : std::string(); !trouble.empty())

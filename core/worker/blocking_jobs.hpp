@@ -12,6 +12,7 @@
 
 #include "core/base/mutex.hpp"
 #include "core/protocol/report.hpp"
+#include "core/worker/step_queue.hpp"
 
 namespace processhub::runtime {
 
@@ -41,26 +42,35 @@ class BlockingJobs {
     std::list<Holder>::iterator place_{};
   };
 
-  /// Set if functions wait, and no thread has become free for three seconds.
-  std::optional<protocol::Concern> concern(std::uint32_t threads, Time now) const {
+  BlockingJobs(WorkerExecutor& executor, std::uint32_t threads)
+      : steps(executor, threads), threads_(threads) {}
+
+  /// Set if functions or steps wait, and no thread has become free for them for three seconds.
+  std::optional<protocol::Concern> concern(Time now) const {
     using std::chrono::seconds;
+    const bool steps_wait = now - steps.stalled_since().value_or(now) >= seconds(3);
+    const auto submitted = in_pool + steps.running();
     const LockGuard lock(mutex_);
-    if (holders_.empty() || holders_.size() < threads || in_pool <= holders_.size() ||
-        now - holders_.back().since < seconds(3))
-      return std::nullopt;
+    if (holders_.empty()) return std::nullopt;
+    const bool is_full = holders_.size() >= threads_ && submitted > holders_.size() &&
+                         now - holders_.back().since >= seconds(3);
+    if (!is_full && !steps_wait) return std::nullopt;
     const auto& oldest = holders_.front();
-    return protocol::Concern{"blocking_threads", true,
-                             "blocking functions or steps of workflows wait because all " +
-                                 std::to_string(threads) + " threads are in use; '" +
-                                 std::string(oldest.child) + "' has held one for " +
-                                 std::to_string((now - oldest.since) / seconds(1)) + " s",
-                             "give the I/O of these functions a timeout, or raise blocking_threads"};
+    return protocol::Concern{
+        "blocking_threads", true,
+        (is_full ? "blocking functions or steps of workflows wait because all " + std::to_string(threads_)
+                 : "steps of workflows wait because their " + std::to_string(steps.threads())) +
+            " threads are in use; '" + std::string(oldest.child) + "' has held one for " +
+            std::to_string((now - oldest.since) / seconds(1)) + " s",
+        "give the I/O of these functions a timeout, or raise blocking_threads"};
   }
 
+  StepQueue steps;
   std::atomic<std::uint64_t> in_pool{0};
   std::atomic<std::uint64_t> held{0};  ///< until a save
 
  private:
+  const std::uint32_t threads_;
   mutable Mutex mutex_{};
   std::list<Holder> holders_ PH_GUARDED_BY(mutex_){};  ///< the oldest first
 };

@@ -81,8 +81,8 @@ void destroy_elsewhere(const CellPtr& cell, std::unique_ptr<Worker> object) {
 /// Counts against the pool's limit, and pins the object, until its function has been destroyed.
 class CellLink::BlockingJob {
  public:
-  BlockingJob(CellLink& link, std::atomic<std::uint64_t>& count, std::function<void()> work)
-      : count_(&count),
+  BlockingJob(CellLink& link, std::atomic<std::uint64_t>* count, std::function<void()> work)
+      : count_(count),
         link_(link.shared<CellLink>()),
         cell_(link.owner_),
         wait_(link.begin_blocking()),
@@ -91,7 +91,7 @@ class CellLink::BlockingJob {
   BlockingJob& operator=(const BlockingJob&) = delete;
   ~BlockingJob() {
     work_ = nullptr;
-    --*count_;
+    if (count_ != nullptr) --*count_;
     ran_ ? wait_->finish() : wait_->abandon();
   }
 
@@ -116,7 +116,7 @@ class CellLink::BlockingJob {
   }
 
  private:
-  std::atomic<std::uint64_t>* count_;
+  std::atomic<std::uint64_t>* count_;  ///< null: StepQueue counts it
   const std::shared_ptr<CellLink> link_;
   const CellPtr cell_;
   const WaitPtr wait_;
@@ -192,7 +192,7 @@ Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
     --count;
     return blocking_pool_is_full(limits.blocking_threads, limits.blocking_queue);
   }
-  const auto job = std::make_shared<BlockingJob>(*this, count, std::move(work));
+  const auto job = std::make_shared<BlockingJob>(*this, &count, std::move(work));
   if (durable != nullptr)
     durable->hold([job] {
       if (!BlockingJob::start(job)) job->run();  // it is too late to refuse it
@@ -200,6 +200,11 @@ Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
   else if (!BlockingJob::start(job))
     return {ErrorCode::system, "there is no thread for blocking work"};
   return job->wait();
+}
+
+std::pair<CellLink::WaitPtr, std::function<void()>> CellLink::prepare_step(std::function<void()> work) {
+  const auto job = std::make_shared<BlockingJob>(*this, nullptr, std::move(work));
+  return {job->wait(), [job] { job->run(); }};
 }
 
 // -- the end of the object

@@ -20,6 +20,8 @@ class CellLink final : public PinningLink {
   Result<WaitPtr> run_blocking(std::function<void()> work) override;
 
   // -- turns of the worker
+  /// A blocking function for StepQueue. The wait ends when the job has been called and destroyed.
+  std::pair<WaitPtr, std::function<void()>> prepare_step(std::function<void()> work);
   /// User code.
   static void run(Posted& posted);
   /// Instead of run(), for a function that is dropped.

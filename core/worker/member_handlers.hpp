@@ -34,6 +34,13 @@ class MemberHandlers {
              *found <= (own | protocol::kSchemaBits);
     });
   }
+  /// As far as the other members say.
+  bool is_workflow(const std::string& type) const {
+    const auto offer = protocol::trait_offer(hash64(type), protocol::TypeTrait::workflow);
+    const LockGuard lock(mutex_);
+    return std::ranges::any_of(members_,
+                               [&](const auto& one) { return protocol::offers(one.second.offers, offer); });
+  }
   /// Among the members that are up, and this node.
   std::uint32_t lowest_workflow_version(const WorkerClass& type) const {
     const auto first = protocol::workflow_offer(type.type, 0);

@@ -70,14 +70,14 @@ void WorkerCell::construct() {
 }
 
 bool WorkerCell::free_to_freeze() {
-  if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
+  // A workflow spawns only its runs, which a move waits for.
+  if (!is_workflow() && freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
   // The stop that follows a freeze without state waits for the store.
   const auto owes_answers = [this] {
-    const bool is_workflow = worker_class() != nullptr && worker_class()->workflow_version != 0;
-    if (is_workflow && is_asked_to_freeze()) return false;  // its callers follow it
+    if (is_workflow() && is_asked_to_freeze()) return false;  // its callers follow it
     if (handler_awaits_timer()) return true;
-    return durable_ && (is_workflow || freeze.how == Freeze::without_state) ? durable_->has_waiting_caller()
-                                                                            : turn().owes_answers();
+    return durable_ && (is_workflow() || freeze.how == Freeze::without_state) ? durable_->has_waiting_caller()
+                                                                              : turn().owes_answers();
   };
   // A passive replica's requests are dropped, so no answer comes.
   const bool free = (follows() || !expects_answers()) && changes_waiting.load() == 0 &&

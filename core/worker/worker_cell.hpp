@@ -84,6 +84,9 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool free_to_passivate();
   /// While it holds back messages for a freeze: an item waits that it takes all the same.
   bool takes_while_held() const;
+  bool is_workflow() const { return worker_class() != nullptr && worker_class()->workflow_version != 0; }
+  /// Of a workflow. A move is attempted, or has been and will be again.
+  bool is_moving() const { return is_asked_to_freeze() || freeze.was_cancelled; }
   const Ending* ending() const { return activity_ ? activity_->turn.ending.get() : nullptr; }
   void end_with(protocol::WorkerExit exit, std::string why);
   /// See Ending::is_routine.

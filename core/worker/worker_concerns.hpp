@@ -16,7 +16,7 @@ namespace processhub::runtime {
 
 class WorkerConcerns {
  public:
-  enum Kind : std::uint8_t { handler_blocks, message_waits, reminder_waits, kKinds };
+  enum Kind : std::uint8_t { handler_blocks, message_waits, reminder_waits, step_ignores_stop, kKinds };
 
   /// False: the worker had one of this kind already.
   bool raise(Kind kind, std::uint64_t serial, protocol::Concern concern) {
@@ -31,7 +31,8 @@ class WorkerConcerns {
     count_ -= by_kind_.at(kind).erase(serial);
   }
   void clear(std::uint64_t serial) {
-    for (const auto kind : {handler_blocks, message_waits, reminder_waits}) clear(kind, serial);
+    for (const auto kind : {handler_blocks, message_waits, reminder_waits, step_ignores_stop})
+      clear(kind, serial);
   }
   /// A node gives some warnings only once for each type. `topic` names the warning and the type.
   bool is_first_warning(const std::string& topic) {

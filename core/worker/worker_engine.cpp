@@ -230,6 +230,7 @@ void WorkerEngine::close() {
 
 bool WorkerEngine::drop_all() {
   PH_CHECK(closing());
+  blocking_jobs_.steps.close();
   bool all = true;
   for (const auto& cell : table_.all()) all = drop(cell) && all;
   gate_.clear();

@@ -86,7 +86,7 @@ class WorkerServices {
   const DurableLife::Limits durable_limits_;
   WorkerCounters counters_{};
   SlowCalls slow_calls_{};
-  BlockingJobs blocking_jobs_{};
+  BlockingJobs blocking_jobs_{*executor_, limits_.blocking_threads};
   WorkerConcerns concerns_{};
   MemberHandlers members_{};
   Mutex warnings_mutex_{};

@@ -91,8 +91,10 @@ TurnEnd WorkerTurn::finish_turn() {
     if (!consents) return come_back_late();
     engine_.notify(protocol::event::MoveConsent{cell_->serial(), *consents});
   }
-  if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
-    return freeze();
+  if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no) {
+    if (cell_->is_workflow()) engine_.blocking_jobs().steps.withdraw(cell_->serial());
+    if (cell_->free_to_freeze()) return freeze();
+  }
   if (take_passivation_order(*cell_) && items_ == 0 && cell_->free_to_passivate()) return passivate();
   release_turn(cell_, std::move(used_));
   return TurnEnd::again;

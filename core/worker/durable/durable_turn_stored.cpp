@@ -38,8 +38,11 @@ bool DurableTurn::take_without_handler() {
   auto& inbox = transactions_->inbox;
   auto& message = *inbox.next();
   if (message.delay != 0) return keep_as_reminder(message), true;
+  const bool is_retried = message.attempts == 0 && !message.error.empty();  // by an operator
+  if (message.tag.starts_with(kUntakenTag) && !is_retried)
+    return inbox.give_up("it was confirmed, but no step of the workflow has taken it"), true;
   if (!message.tag.starts_with(kReminderTag)) return false;
-  if (message.attempts == 0 && !message.error.empty()) {  // an operator has retried it
+  if (is_retried) {
     reminders.set({message.tag, saves.now, message.name, std::move(message.body)}, nullptr);
     return inbox.take(), true;
   }

@@ -37,6 +37,8 @@ void Inbox::on_page(const store::ReadInbox::Answer& answer) {
   is_stale_ = is_stale_ || answer.more;
   page_.assign(answer.messages.begin(), answer.messages.end());
   one_by_one_ = std::ranges::any_of(page_, [](const auto& message) { return message.attempts != 0; });
+  page_was_last_ = !answer.more;
+  note_progress();
   if (!std::exchange(suspects_first_, false) || page_.empty() || is_paused()) return;
   if (page_.front().error.starts_with(kAwaitsOtherVersion)) return;  // no handler has seen it
   count_failure(head(), "its receiver's node was lost", false);
@@ -80,6 +82,25 @@ void Inbox::take() {
   if (taken_.empty()) first_taken_ = head();
   taken_.push_back({page_.front().number, std::move(page_.front().tag)});
   page_.pop_front();
+  note_progress();
+}
+
+void Inbox::await(std::uint64_t time, std::function<void()> then) {
+  awaited_ = time;
+  on_taken_ = std::move(then);
+  is_stale_ = is_stale_ || !is_reading_;
+}
+
+/// A page says nothing about what was stored after it was asked for.
+void Inbox::note_progress() {
+  if (!page_.empty())
+    taken_until_ =
+        std::max(taken_until_, std::min<std::uint64_t>(asked_at_, page_.front().sent - clock_lead()));
+  else if (page_was_last_)
+    taken_until_ = std::max(taken_until_, asked_at_);
+  if (!on_taken_) return;
+  if (taken_until_ >= awaited_) return std::exchange(on_taken_, nullptr)();
+  is_stale_ = is_stale_ || asked_at_ < awaited_;
 }
 
 // -- failures

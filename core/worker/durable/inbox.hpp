@@ -43,6 +43,10 @@ class Inbox {
   }
   /// The previous activation ended with its node, which the first message may have caused.
   void suspect_first() { suspects_first_ = true; }
+  /// Every message that was stored before this time, by this node's clock, has been taken.
+  std::uint64_t taken_until() const { return taken_until_; }
+  /// Calls `then` once when that has reached `time`, which has passed. It replaces an earlier request.
+  void await(std::uint64_t time, std::function<void()> then);
   /// False: it needs none, or cannot have one now. Otherwise read_page() must follow.
   bool begin_read();
   void read_page();
@@ -90,6 +94,7 @@ class Inbox {
  private:
   bool is_paused() const { return page_.front().retry_at > saves_.now; }
   void on_page(const store::ReadInbox::Answer& answer);
+  void note_progress();
   void count_failure(const Attempt& attempt, const std::string& why, bool is_certain);
   void postpone(const store::Postpone& request);
 
@@ -104,6 +109,10 @@ class Inbox {
   std::uint64_t store_time_ = 0;
   std::uint64_t asked_at_ = 0;
   std::uint64_t answered_at_ = 0;
+  bool page_was_last_ = false;
+  std::uint64_t taken_until_ = 0;
+  std::uint64_t awaited_ = 0;
+  std::function<void()> on_taken_{};
   std::atomic<std::uint64_t> open_number_{0};
   bool is_stale_ = false;
   bool was_edited_ = false;
