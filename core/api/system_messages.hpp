@@ -18,7 +18,7 @@ enum class MessageKind : std::uint8_t {
   doorbell,      ///< the receiver's inbox has changed
   cycle_probe,   ///< looks for a call cycle
   answer,        ///< a SendAnswer
-  wake,          ///< a workflow goes on if it can; as a sent message, its body is the time of the send
+  wake,          ///< a workflow goes on if it can
   replay,        ///< reads earlier publications, with a ReplayRequest
   keyed,         ///< the envelope of an idempotency key, until it is opened
 };

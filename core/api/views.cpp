@@ -151,7 +151,10 @@ detail::FindCall detail::find_call(std::string_view type, const FindOptions& opt
 ViewType::ViewType(const ViewEntry& view)
     : shape_of_(view.shape),
       schema_(schema_of_view(view)),
-      shape_((hash64(json_line(without_titles(schema_))) >> 2U) | (std::uint64_t{1} << 62U)) {}
+      shape_((hash64(json_line(
+                  without_titles(view.stored_shape != nullptr ? schema_of(view.stored_shape) : schema_))) >>
+              2U) |
+             (std::uint64_t{1} << 62U)) {}
 
 std::string ViewType::to_json(std::string_view msgpack) const {
   auto value = view_value(detail::Unpacked(msgpack).get(), 0);

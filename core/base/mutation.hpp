@@ -83,6 +83,7 @@ enum class Mutation : std::uint8_t {
   reuses_callback_numbers,      ///< the next object of a worker gets the answers of the last one
   keeps_identity_at_gates,  ///< a handler continues with the caller and call id of the code that resumes it
   shadows_stored_entities,  ///< an entity that began without a store goes on beside the stored one
+  drops_untaken_signals,    ///< the end of a workflow erases the signals that no step has taken
   registry_file_ends_children,  ///< an old child from a registry file displaces the running one
 };
 

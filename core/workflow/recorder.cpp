@@ -8,15 +8,10 @@
 #include "core/api/error_text.hpp"
 #include "core/api/trace_mark.hpp"
 #include "core/base/hash.hpp"
+#include "core/base/mutation.hpp"
+#include "core/workflow/replay.hpp"
 
 namespace processhub::workflow {
-
-std::string_view to_string(StepKind kind) {
-  constexpr std::array<std::string_view, 7> kNames{"run",     "call", "send",  "sleep",
-                                                   "receive", "now",  "random"};
-  const auto index = static_cast<std::size_t>(kind);
-  return index < kNames.size() ? kNames.at(index) : "unknown";
-}
 
 /// The record has the input and the output, and needs room for the rest.
 Result<Bytes> Recorder::storable(const Result<Bytes>& result) const {
@@ -36,6 +31,7 @@ void Recorder::start(Bytes input) {
   journal_.started = now();
   journal_.ended = {};
   journal_.input = {std::move(input)};
+  journal_.caller = to_store(cell_.caller());
   auto trace = without_mark(present_trace());
   if (!trace && services.options().spans) trace = services.options().spans->start_trace();
   if (!is_sampled(trace)) return;
@@ -57,14 +53,36 @@ void Recorder::end_step(std::uint32_t position, Result<Bytes> result) {
   });
 }
 
+void Recorder::cancel_step(std::uint32_t position) {
+  journal_.steps.update(position, [this](StepRecord& step) { step.cancel = journal_.earlier_cancels; });
+  end_step(position, Error::of(kCancelledReason, "the workflow was cancelled"));
+}
+
+void Recorder::give_up(std::string_view message, Bytes body, const CallerInfo& caller, std::uint64_t number) {
+  const auto tag =
+      fmt::format("{}{:016x}-{}", kUntakenTag, cell_.services().executor().random_bits(), number);
+  cell_.durable()->send_with_save({.receiver = cell_.id(),
+                                   .tag = tag,
+                                   .name = std::string(message),
+                                   .body = std::move(body),
+                                   .origin = SentOrigin::of(caller ? counted(caller) : nullptr, {}).text()});
+}
+
+void Recorder::give_up_signals() {
+  for (const auto& [key, signal] : journal_.signals)
+    if (!mutated(Mutation::drops_untaken_signals))
+      give_up(key.first, signal.value.bytes, caller_of(signal.caller), key.second);
+  journal_.signals.clear();
+}
+
 void Recorder::end(Result<Bytes> output) {
   using enum WorkflowStatus;
-  journal_.status = output                                             ? completed
-                    : journal_.cancellation == Cancellation::delivered ? cancelled
-                                                                       : failed;
+  const bool was_cancelled =
+      journal_.cancellation == Cancellation::delivered || journal_.earlier_cancels != 0;
+  journal_.status = output ? completed : was_cancelled ? cancelled : failed;
   journal_.ended = now();
   journal_.step.clear();
-  journal_.signals.clear();
+  give_up_signals();
   if (output)
     journal_.output = {std::move(*output)};
   else

@@ -22,7 +22,11 @@ class Recorder {
   void start(Bytes input);
   /// A value must come from storable().
   void end_step(std::uint32_t position, Result<Bytes> result);
+  void cancel_step(std::uint32_t position);
   void end(Result<Bytes> output);
+  /// Makes dead letters of the signals that wait.
+  void give_up_signals();
+  void give_up(std::string_view message, Bytes body, const CallerInfo& caller, std::uint64_t number);
   /// In this activation.
   bool has_ended_step() const { return has_ended_step_; }
   /// For what that step sends or runs. Position 0 is the whole workflow.
@@ -36,7 +40,5 @@ class Recorder {
   runtime::WorkerCell& cell_;
   bool has_ended_step_ = false;
 };
-
-std::string_view to_string(StepKind kind);
 
 }  // namespace processhub::workflow

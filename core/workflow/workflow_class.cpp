@@ -17,6 +17,15 @@ HandlerEntry workflow_handler(HandlerEntry entry) {
   return entry;
 }
 
+/// Rows without the later fields are as good as those with their defaults, so they are not outdated.
+struct FirstWorkflowView {
+  WorkflowStatus status = WorkflowStatus::pending;
+  std::string step{};
+  std::uint32_t version = 0;
+  std::chrono::sys_time<std::chrono::milliseconds> started{};
+  PROCESSHUB_FIELDS(status, step, version, started)
+};
+
 template <class M>
 HandlerEntry own_workflow_message() {
   detail::IncompleteTypes unused;
@@ -50,6 +59,13 @@ WorkerClass detail::workflow_class(std::string type, WorkflowDefinition definiti
   made.handlers.front().answers_later = true;
   for (const auto& signal : shared->signals)
     made.handlers.push_back(workflow_handler<&WorkflowWorker::signal>(signal.handler));
+  auto result = own_workflow_message<WorkflowResult>();
+  result.answer_shape = shared->input.handler.answer_shape;
+  result.answers_later = true;
+  // A program may have had a message with this name before the library.
+  if (std::ranges::count(made.handlers, result.name, &HandlerEntry::name) == 0)
+    made.handlers.push_back(workflow_handler<&WorkflowWorker::result>(std::move(result)));
+  made.view.stored_shape = &shape_of<FirstWorkflowView>;
   return made;
 }
 

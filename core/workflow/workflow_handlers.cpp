@@ -39,7 +39,9 @@ struct ShownWorkflow {
   bool is_cancel_pending = false;
   std::uint64_t kept_signals = 0;
   std::vector<ShownStep> steps{};
-  PROCESSHUB_FIELDS(status, version, started_us, ended_us, error, is_cancel_pending, kept_signals, steps)
+  std::string status_text{};
+  PROCESSHUB_FIELDS(status, version, started_us, ended_us, error, is_cancel_pending, kept_signals, steps,
+                    status_text)
 };
 
 std::string shown_error(const StoredError& error) {
@@ -71,18 +73,28 @@ bool is_same_input(const Bytes& stored, const Bytes& loaded, const Bytes& given)
   return values[0] && values[1] && values[2] && has_stored_fields(*values[0], *values[1], *values[2]);
 }
 
+}  // namespace
+
 Error not_started(const std::string& id) {
   return {ErrorCode::no_such_child, "the workflow '" + id + "' has not been started"};
 }
-
-}  // namespace
 
 // -- the input
 
 void WorkflowWorker::start(Delivery& delivery) {
   auto input = definition_->input.with_names(delivery.body);
   if (!input) return detail::refuse(delivery, input.error()), advance();
-  auto accepted = accept_input(std::move(*input));
+  await_output(delivery, accept_input(std::move(*input)));
+}
+
+/// A call may overtake the sent input, so it waits for the inbox. A sent one does not.
+void WorkflowWorker::result(Delivery& delivery) {
+  const bool is_pending = journal_.status == WorkflowStatus::pending;
+  result_asked_at_ = recorder_->now();
+  await_output(delivery, is_pending && handler_run().reply_to ? not_started(ctx().id()) : Result<void>());
+}
+
+void WorkflowWorker::await_output(Delivery& delivery, Result<void> accepted) {
   if (accepted && !journal_.has_ended()) accepted = add_waiter(delivery);
   if (!accepted) detail::answer(delivery, accepted);
   const bool gets_output = journal_.has_ended() && (handler_run().reply_to || handler_run().way == Way::call);
@@ -155,16 +167,16 @@ void WorkflowWorker::signal(Delivery& delivery) {
   advance();
 }
 
-/// A late signal is normal. Only a sender that waits is told.
+/// An error makes a sent signal a dead letter.
 Result<void> WorkflowWorker::keep_signal(std::string_view name, Bytes body) {
-  if (journal_.has_ended() && handler_run().way != Way::call && !handler_run().reply_to) return {};
   if (journal_.has_ended()) return Error::of("ended", "the workflow '" + ctx().id() + "' has ended");
   if (journal_.signals.size() >= kMostKeptSignals)
     return {ErrorCode::overloaded, "the workflow keeps 10,000 signals already"};
   auto value = recorder_->storable(std::move(body));
   if (!value) return {ErrorCode::invalid, "the signal cannot be stored: " + value.error().message};
-  journal_.signals.put({std::string(name), ++journal_.last_signal},
-                       {{std::move(*value)}, recorder_->now() - handler_run().waited});
+  journal_.signals.put(
+      {std::string(name), ++journal_.last_signal},
+      {{std::move(*value)}, recorder_->now() - handler_run().waited, to_store(ctx().caller())});
   if (journal_.status == WorkflowStatus::pending) journal_.ended = recorder_->now();
   return {};
 }
@@ -172,10 +184,12 @@ Result<void> WorkflowWorker::keep_signal(std::string_view name, Bytes body) {
 /// A sent one may overtake the input, as a signal can.
 void WorkflowWorker::cancel(Delivery& delivery) {
   const bool is_pending = journal_.status == WorkflowStatus::pending;
-  if (is_pending && handler_run().way == Way::call)
+  const auto& reply_to = handler_run().reply_to;
+  if (is_pending && (handler_run().way == Way::call || (reply_to && reply_to->label == kPassedCancelLabel)))
     return detail::answer(delivery, Result<void>(not_started(ctx().id()))), advance();
-  if (journal_.cancellation == Cancellation::none && !journal_.has_ended())
-    journal_.cancellation = Cancellation::requested;
+  if (!journal_.has_ended() &&
+      std::exchange(journal_.cancellation, Cancellation::requested) == Cancellation::delivered)
+    ++journal_.earlier_cancels;
   if (is_pending) journal_.ended = recorder_->now();
   detail::answer(delivery, Result<void>());
   advance();
@@ -183,7 +197,8 @@ void WorkflowWorker::cancel(Delivery& delivery) {
 
 void WorkflowWorker::retry(Delivery& delivery) {
   const bool is_unknown = journal_.status == WorkflowStatus::pending && handler_run().way == Way::call;
-  if (journal_.block) journal_.block->retry_at = recorder_->now();
+  is_retried_ = journal_.block.has_value();
+  if (journal_.status == WorkflowStatus::blocked) journal_.block->retry_at = recorder_->now();
   detail::answer(delivery, is_unknown ? not_started(ctx().id()) : Result<void>());
   advance();
 }
@@ -201,6 +216,8 @@ void WorkflowWorker::take_answer(Delivery& delivery) {
     auto result = answer->error ? answer->error->error() : Result<Bytes>(std::move(answer->value.bytes));
     if (const auto value = recorder_->storable(result); !value)
       result = Error{ErrorCode::no_reply, "the answer cannot be stored: " + value.error().message, true};
+    const Arrival arrival{recorder_->now() - handler_run().waited};
+    journal_.steps.update(position, [&](StepRecord& record) { record.arrival = arrival; });
     recorder_->end_step(position, std::move(result));
   }
   detail::answer(delivery, Result<void>());
@@ -208,8 +225,6 @@ void WorkflowWorker::take_answer(Delivery& delivery) {
 }
 
 void WorkflowWorker::wake(Delivery& delivery) {
-  if (const auto sent = handler_run().way == Way::sent ? decode<WallTime>(delivery.body) : Error{})
-    inbox_taken_until_ = std::max(inbox_taken_until_, *sent);
   detail::answer(delivery, Result<void>());
   advance();
 }
@@ -221,11 +236,12 @@ void WorkflowWorker::list_steps(Delivery& delivery) {
   constexpr std::size_t kLatest = 500;
   if (is_empty()) return detail::answer(delivery, Result<void>(not_started(ctx().id())));
   ShownWorkflow shown{
-      std::string(detail::kEnumNames<WorkflowStatus>[static_cast<std::size_t>(journal_.status)]),
+      std::string(detail::kEnumNames<WorkflowStatus>[static_cast<std::size_t>(journal_.shown_status())]),
       journal_.version, journal_.started};
   if (journal_.has_ended()) shown.ended_us = journal_.ended;
   shown.error = journal_.block ? journal_.block->why : journal_.error ? shown_error(*journal_.error) : "";
-  shown.is_cancel_pending = journal_.cancellation == Cancellation::requested && !journal_.has_ended();
+  shown.is_cancel_pending = journal_.is_cancel_pending() && !journal_.has_ended();
+  shown.status_text = journal_.status_text;
   shown.kept_signals = journal_.signals.size();
   for (const auto& [position, step] : journal_.steps)
     if (position + kLatest > journal_.steps.size() || (!step.ended && shown.steps.size() < kLatest))

@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::string_view kNextWake = "ph.workflow";
-/// Held while the work of a run is under way. Shorter runs are over before a poll finds it.
+/// Held while only this activation knows of work that is due. Short work is over before a poll finds it.
 constexpr const char* kRunIsOpen = "ph.run";
 constexpr Duration kRunFoundAfter = 2'500ms;
 
@@ -35,8 +35,8 @@ bool WorkflowWorker::is_empty() const {
 
 std::optional<WorkflowView> WorkflowWorker::view() const {
   if (is_empty()) return std::nullopt;
-  return WorkflowView{journal_.status, journal_.step, journal_.version,
-                      std::chrono::floor<std::chrono::milliseconds>(journal_.started)};
+  return WorkflowView{journal_.shown_status(), journal_.step, journal_.version,
+                      std::chrono::floor<std::chrono::milliseconds>(journal_.started), journal_.status_text};
 }
 
 /// After each message, and after the work of each run.
@@ -45,87 +45,80 @@ void WorkflowWorker::advance() {
   if (journal_.block && journal_.block->retry_at.value_or(WallTime::max()) <= now)
     journal_.status = WorkflowStatus::running;
   if (journal_.status == WorkflowStatus::running) execute();
+  await_inbox();
   const bool is_kept_only = journal_.has_ended() || journal_.status == WorkflowStatus::pending;
   if (const auto* run = cell().durable()->present_run(); run != nullptr && run->misfit)
     return set_reminders();
-  if (is_empty() || (is_kept_only && *next_wake() <= now)) {
-    ctx().stop_self();
-    return cell().durable()->keep_delayed_messages();
-  }
+  if (callers_.empty() && (is_empty() || (is_kept_only && *next_wake() <= now))) return erase();
   set_reminders();
-  if (!execution_ || attempts_under_way_ != 0 || !execution_->awaits_recreation()) return;
+  if (!execution_ || execution_->runs().is_any_under_way()) return;
+  // The next attempt of a move may be half a minute away.
+  if (cell().is_moving() && execution_->runs().is_any_ready()) return ctx().finish();
+  if (!execution_->awaits_recreation()) return;
   ctx().cast_raw(ctx().id(), kWakeWorkflow, {});
   ctx().finish();
 }
 
 void WorkflowWorker::execute() {
-  if (!execution_) execution_.emplace(*definition_, journal_, *recorder_, cell());
-  execution_->advance(inbox_taken_until_);
-  if (auto obstacle = execution_->obstacle()) {
-    if (attempts_under_way_ == 0) block(std::move(*obstacle));
-    return;
+  if (!execution_)
+    execution_.emplace(*definition_, journal_, *recorder_, cell(),
+                       Runs::Owner{[this](Task<> task) { spawn(std::move(task)); }, [this] { advance(); }});
+  execution_->advance();
+  auto& runs = execution_->runs();
+  if (auto obstacle = execution_->obstacle())
+    return runs.is_any_under_way() ? runs.withdraw() : block(*obstacle);
+  if (auto& output = execution_->output()) {
+    journal_.block.reset();
+    recorder_->end(std::move(*output));
+    execution_.reset();
+    return answer_waiters(std::nullopt);
   }
+  if (std::exchange(is_retried_, false)) runs.retry_all();
+  runs.begin_ready();
+  if (auto trouble = runs.trouble()) return show_block(std::move(*trouble));
   journal_.block.reset();
-  if (!execution_->output()) return mark_inbox(), start_runs();
-  recorder_->end(std::move(*execution_->output()));
-  execution_.reset();
-  answer_waiters(std::nullopt);
+  journal_.step = execution_->open_step();
 }
 
-/// A signal that was stored in time may still wait in the inbox. So a timeout queues behind it.
-void WorkflowWorker::mark_inbox() {
-  const auto deadline = execution_->unconfirmed_timeout();
-  if (!deadline || *deadline <= marker_sent_at_) return;
-  marker_sent_at_ = std::max(*deadline, recorder_->now());
-  ctx().send_raw(ctx().id(), kWakeWorkflow, encode(marker_sent_at_), {});
-}
-
-void WorkflowWorker::block(Execution::Obstacle obstacle) {
+void WorkflowWorker::block(Obstacle obstacle) {
   execution_.reset();
-  auto why = storable_text(obstacle.why);
-  if (!journal_.block || journal_.block->why != why)
-    cell().services().warn("the workflow '" + ctx().id() + "' is blocked: " + why);
   journal_.status = WorkflowStatus::blocked;
+  show_block(std::move(obstacle));
+}
+
+void WorkflowWorker::show_block(Obstacle obstacle) {
+  auto why = storable_text(obstacle.why);
+  if (!journal_.block || (!execution_ && journal_.block->why != why))
+    cell().services().warn("the workflow '" + ctx().id() + "' is blocked: " + why);
   journal_.step = std::move(obstacle.step);
   journal_.block = {std::move(why),
                     obstacle.is_misfit ? std::optional(recorder_->now() + 1min) : std::nullopt};
 }
 
-// -- runs
-
-/// A move waits for the runs that are under way, so no further one starts then.
-void WorkflowWorker::start_runs() {
-  if (cell().freeze.how != runtime::Freeze::no || cell().stopping) return;
-  while (auto ready = execution_->ready_run()) {
-    const auto position = ready->first;
-    const auto attempt = [work = std::move(ready->second), key = journal_.key_of(position)]() -> Attempt {
-      try {
-        return {(*work)(key)};
-      } catch (...) {
-        return {.thrown = text_of_exception()};
-      }
-    };
-    const TraceScope scope(recorder_->trace_of(position));
-    auto operation = ctx().blocking(attempt);
-    if (operation.ready()) {  // the pool is full
-      execution_->postpone(position,
-                           200ms + Duration(cell().services().executor().random_bits() % 1'000'000));
-      continue;
-    }
-    execution_->on_started(position);
-    ++attempts_under_way_;
-    spawn(await_attempt(position, std::move(operation)));
-  }
+std::optional<WallTime> WorkflowWorker::awaited_inbox() const {
+  if (journal_.status == WorkflowStatus::pending && !callers_.empty()) return result_asked_at_;
+  if (!execution_ || execution_->obstacle() || execution_->awaits_recreation()) return std::nullopt;
+  const auto deadline = execution_->next_deadline();
+  return deadline && *deadline <= recorder_->now() ? deadline : std::nullopt;
 }
 
-Task<> WorkflowWorker::await_attempt(std::uint32_t position, WorkerOperation<Attempt> operation) {
-  auto attempt = co_await operation;
-  --attempts_under_way_;
-  if (attempt->thrown)
-    execution_->on_thrown(position, *attempt->thrown);
-  else
-    execution_->on_returned(position, std::move(attempt->result));
-  advance();
+/// A signal, cancel or input that was stored in time may still wait there.
+void WorkflowWorker::await_inbox() {
+  const auto time = awaited_inbox();
+  if (!time) return;
+  auto& inbox = cell().durable()->inbox();
+  const auto until = static_cast<std::uint64_t>(time->time_since_epoch().count());
+  if (journal_.status == WorkflowStatus::pending && inbox.taken_until() >= until)
+    return answer_waiters(not_started(ctx().id()));
+  inbox.await(until, [this] { cell().after(0ms, [this] { advance(); }); });
+}
+
+void WorkflowWorker::erase() {
+  recorder_->give_up_signals();
+  if (journal_.status == WorkflowStatus::pending && journal_.is_cancel_pending())
+    recorder_->give_up(kCancelWorkflow, encode(CancelWorkflow()), {}, 0);
+  ctx().stop_self();
+  cell().durable()->keep_delayed_messages();
 }
 
 // -- reminders
@@ -136,8 +129,10 @@ std::optional<WallTime> WorkflowWorker::next_wake() const {
     return journal_.ended + std::max<Duration>(in_range(definition_->options.keep), 1h);
   if (journal_.has_ended()) return journal_.ended + in_range(definition_->options.keep);
   if (execution_->obstacle()) return std::nullopt;  // a run is under way
-  if (execution_->ready_run() || execution_->awaits_recreation()) return recorder_->now() + 500ms;
-  return execution_->next_due();
+  if (execution_->awaits_recreation()) return recorder_->now() + 500ms;
+  const auto deadline = awaited_inbox() ? std::nullopt : execution_->next_deadline();
+  const auto retry = execution_->runs().next_retry();
+  return deadline && retry ? std::min(deadline, retry) : deadline ? deadline : retry;
 }
 
 void WorkflowWorker::set_reminders() {
@@ -145,7 +140,9 @@ void WorkflowWorker::set_reminders() {
     ctx().remind_raw(kNextWake, *due, kWakeWorkflow, {});
   else
     ctx().forget_reminder(kNextWake);
-  if (attempts_under_way_ == 0) return cell().durable()->release_reminder(kRunIsOpen);
+  const bool has_work = execution_ && (execution_->runs().is_any_under_way() ||
+                                       execution_->runs().is_any_ready() || awaited_inbox());
+  if (!has_work) return cell().durable()->release_reminder(kRunIsOpen);
   if (mutated(Mutation::forgets_open_runs)) return;
   const auto due = (recorder_->now() + kRunFoundAfter).time_since_epoch().count();
   cell().durable()->hold_reminder({kRunIsOpen, static_cast<std::uint64_t>(due), std::string(kWakeWorkflow)});

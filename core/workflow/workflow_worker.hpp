@@ -1,4 +1,4 @@
-// WorkflowWorker: the entity behind every workflow. It takes the messages, runs the work of `run` steps, and
+// WorkflowWorker: the entity behind every workflow. It takes the messages, and
 // keeps the reminders that bring a dormant or lost workflow back. Turns of the workflow only.
 #pragma once
 
@@ -22,9 +22,14 @@ class WorkflowWorker final : public Worker {
   std::optional<WorkflowView> view() const;
   void on_start(StartReason reason) override;
   void on_stop(StopReason reason) override;
+  /// Of a worker that has only loaded its state.
+  std::optional<Obstacle> try_out(const std::string& id) {
+    return Replay(*definition_, journal_, id).try_out();
+  }
 
   // -- handlers. Each answers before the function goes on, so that no transaction is open then.
   void start(Delivery& delivery);
+  void result(Delivery& delivery);
   void signal(Delivery& delivery);
   void cancel(Delivery& delivery);
   void retry(Delivery& delivery);
@@ -38,16 +43,12 @@ class WorkflowWorker final : public Worker {
     bool named = false;
     Time deadline{};  ///< zero: not known
   };
-  /// Of the work of a run.
-  struct Attempt {
-    Result<Bytes> result{Bytes()};
-    std::optional<std::string> thrown{};
-  };
 
   runtime::WorkerCell& cell() const { return static_cast<runtime::WorkerCell&>(ctx()); }
   runtime::HandlerRun& handler_run() const { return *cell().durable()->present_run(); }
   bool is_empty() const;
   Result<void> accept_input(Bytes input);
+  void await_output(Delivery& delivery, Result<void> accepted);
   Result<void> add_waiter(Delivery& delivery);
   Result<void> keep_signal(std::string_view name, Bytes body);
   Result<Bytes> output(bool named) const;
@@ -55,21 +56,24 @@ class WorkflowWorker final : public Worker {
 
   void advance();
   void execute();
-  void mark_inbox();
-  void start_runs();
-  Task<> await_attempt(std::uint32_t position, WorkerOperation<Attempt> operation);
-  void block(Execution::Obstacle obstacle);
+  void block(Obstacle obstacle);
+  void show_block(Obstacle obstacle);
+  /// The time until which the inbox has to be taken before something can end.
+  std::optional<WallTime> awaited_inbox() const;
+  void await_inbox();
+  void erase();
   std::optional<WallTime> next_wake() const;
   void set_reminders();
 
   const std::shared_ptr<const detail::WorkflowDefinition> definition_;
   Journal journal_{};
-  std::optional<Recorder> recorder_{};  ///< from on_start on
-  std::optional<Execution> execution_{};
-  std::uint32_t attempts_under_way_ = 0;  ///< `execution_` stays until they have returned
+  std::optional<Recorder> recorder_{};    ///< from on_start on
+  std::optional<Execution> execution_{};  ///< it stays while an attempt is under way
   std::vector<Caller> callers_{};
-  WallTime inbox_taken_until_{};  ///< every signal that was stored before this time has been handled
-  WallTime marker_sent_at_{};
+  WallTime result_asked_at_{};  ///< last, while it was pending
+  bool is_retried_ = false;     ///< by an operator
 };
+
+Error not_started(const std::string& id);
 
 }  // namespace processhub::workflow

@@ -53,7 +53,8 @@ class StepAwait final : private StepReader {
 }  // namespace detail
 
 /// A step that has begun. Awaiting it yields its recorded result. A `run` must be awaited before its Step is
-/// destroyed; a `sleep` or `receive` ends with its Step.
+/// destroyed; a `sleep` or `receive` ends with its Step, and leaves a signal that nobody has read to the next
+/// one.
 template <class T>
 class Step {
  public:
@@ -88,8 +89,7 @@ struct BorrowingStep {
     static_assert(
         sizeof(Step<Other>) == 0,
         "this run would start after the variables that it captures by reference have changed or are "
-        "gone: capture them by value in a named lambda, `const auto book = [&api, leg] {...}; "
-        "open.push_back(steps.run(name, book))`");
+        "gone: capture them by value in a named lambda, or use steps.run_each(name, items, work)");
     return std::move(step);
   }
   explicit BorrowingStep(Step<T> begun) : step(std::move(begun)) {}

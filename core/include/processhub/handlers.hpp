@@ -54,8 +54,9 @@ struct ViewEntry {
   /// The view as msgpack with the names of its fields; empty: this worker has no row. Null: the class has no
   /// view.
   Bytes (*encode)(Worker&) = nullptr;
-  detail::ShapeOf shape = nullptr;  ///< null: not known
-  Bytes schema{};                   ///< of a class in another language: its JSON schema, as msgpack
+  detail::ShapeOf shape = nullptr;         ///< null: not known
+  Bytes schema{};                          ///< of a class in another language: its JSON schema, as msgpack
+  detail::ShapeOf stored_shape = nullptr;  ///< if set, it says instead of `shape` which rows are outdated
 };
 
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.

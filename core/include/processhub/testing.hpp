@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <iosfwd>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -310,6 +311,16 @@ class PROCESSHUB_API Cluster {
   class Impl;
   std::unique_ptr<Impl> impl_;
 };
+
+struct ReplayReport {
+  std::size_t replayed = 0;                      ///< workflows that have started and not ended
+  std::map<std::string, std::string> blocked{};  ///< by id: why it would be blocked
+};
+
+/// Runs the functions of `types` against the journals in the output of `hubctl export`. No step has an
+/// effect. `invalid`: a line cannot be read.
+[[nodiscard]] PROCESSHUB_API Result<ReplayReport> replay_workflows(const WorkerTypes& types,
+                                                                   std::istream& exported);
 
 /// A distribution under test, and how far its promises go. The scenarios run on node-1 … node-5.
 struct DistributionCase {

@@ -3,11 +3,14 @@
 // their stored results. See docs/guide/workflows.md.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <ranges>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -21,7 +24,8 @@ namespace processhub {
 
 inline constexpr std::uint32_t kMaxWorkflowSteps = 10'000;
 
-/// Ends the open or next `sleep` or `receive` with the reason "cancelled". Only the first one counts.
+/// Ends the open or next `sleep`, `receive` or cancellable step with the reason "cancelled". Cancels count as
+/// one until the function has seen that.
 struct CancelWorkflow {
   using ph_answer = void;
   PROCESSHUB_FIELDS()
@@ -29,6 +33,12 @@ struct CancelWorkflow {
 /// Makes a blocked workflow try again, as `hubctl restart` does.
 struct RetryWorkflow {
   using ph_answer = void;
+  PROCESSHUB_FIELDS()
+};
+
+/// Waits for the output of a workflow, and starts none: `call<Receipt>(id, WorkflowResult{})`.
+/// `no_such_child`: it has not been started, or is erased.
+struct WorkflowResult {
   PROCESSHUB_FIELDS()
 };
 
@@ -47,7 +57,8 @@ struct WorkflowView {
   std::string step{};  ///< that it waits for, or is blocked at
   std::uint32_t version = 0;
   std::chrono::sys_time<std::chrono::milliseconds> started{};
-  PROCESSHUB_FIELDS(status, step, version, started)
+  std::string status_text{};  ///< from Steps::set_status()
+  PROCESSHUB_FIELDS(status, step, version, started, status_text)
 };
 
 namespace detail {
@@ -64,17 +75,47 @@ Result<Bytes> stored_result(const T& value) {
   }
 }
 
-template <class Work>
-decltype(auto) run_with_key(Work& work, [[maybe_unused]] std::string_view key) {
-  if constexpr (std::is_invocable_v<Work&, std::string_view>) {
-    return work(key);
+template <class Work, class... Item>
+inline constexpr bool kTakesStopToken =
+    !std::is_invocable_v<Work&, Item..., std::string_view> && !std::is_invocable_v<Work&, Item...>;
+
+template <class Work, class... Item>
+decltype(auto) do_work(Work& work, [[maybe_unused]] std::string_view key,
+                       [[maybe_unused]] const std::stop_token& stop, Item&... item) {
+  if constexpr (std::is_invocable_v<Work&, Item&..., std::string_view>) {
+    return work(item..., key);
+  } else if constexpr (std::is_invocable_v<Work&, Item&...>) {
+    return work(item...);
   } else {
-    static_assert(std::is_invocable_v<Work&>,
-                  "the function of steps.run() takes nothing, or std::string_view key");
-    return work();
+    static_assert(std::is_invocable_v<Work&, Item&..., std::string_view, std::stop_token>,
+                  "the function of steps.run() takes nothing, or std::string_view key, or that key and a "
+                  "std::stop_token; that of run_each() takes its item first");
+    return work(item..., key, stop);
+  }
+}
+
+template <class Work, class... Item>
+using WorkResult =
+    std::remove_cvref_t<decltype(do_work(std::declval<Work&>(), {}, {}, std::declval<Item&>()...))>;
+
+/// Work without a result cannot say whether it has given up, so it has if it was told to.
+template <class Work, class... Item>
+Result<Bytes> stored_result_of(Work& work, std::string_view key, const std::stop_token& stop, Item&... item) {
+  static_assert(
+      !std::is_same_v<WorkResult<Work, Item...>, Error>,
+      "the function of a run returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
+  if constexpr (std::is_void_v<WorkResult<Work, Item...>>) {
+    do_work(work, key, stop, item...);
+    if (kTakesStopToken<Work, Item&...> && stop.stop_requested()) return Error{};
+    return Bytes();
+  } else {
+    return stored_result(do_work(work, key, stop, item...));
   }
 }
 }  // namespace detail
+
+template <class T>
+Flow<std::vector<T>> when_all(std::vector<Step<T>> steps);
 
 /// The steps of one workflow. Each begins when it is created, so several can be open at once. A replay must
 /// create the same steps in the same order, or the workflow is blocked. Names need not be unique. Only the
@@ -92,33 +133,32 @@ class Steps {
   /// Fixed at the start: the lowest WorkflowOptions::version among the members.
   std::uint32_t version() const { return log_.version(); }
 
-  /// Runs `work(key)` or `work()` on the pool for blocking work: at least once, always with the same
-  /// idempotency key, and after all earlier results are saved. What it returns is the result, also an error.
-  /// If it throws it is retried, and after send_attempts the workflow is blocked. The work starts when the
-  /// flow next suspends, and the flow continues only when no `run` is open. So `work` may capture by
-  /// reference the locals that stay alive and unchanged until then.
+  /// Who has sent the input.
+  CallerInfo caller() const { return log_.caller(); }
+  /// Who has sent the signal that the function has awaited last.
+  CallerInfo signal_caller() const { return log_.signal_caller(); }
+  /// Shows up to 255 bytes as `status_text` in the view. It is no step, so it may be added anywhere.
+  void set_status(std::string_view text) { log_.set_status(text); }
+  /// For a change of the steps at this place. False: this workflow had passed it before the change.
+  bool patched(std::string_view name) { return log_.patched(name); }
+
+  /// Runs `work()`, `work(key)` or `work(key, stop_token)` on the pool for blocking work: at least once,
+  /// always with the same idempotency key, and after all earlier results are saved. What it returns is the
+  /// result, also an error. If it throws it is retried. The work starts when the flow next suspends, and the
+  /// flow continues only when no `run` is open. So `work` may capture by reference the locals that stay alive
+  /// and unchanged until then.
   template <class Work>
-  [[nodiscard]] auto run(std::string_view name, Work&& work) {
+  [[nodiscard]] auto run(std::string_view name, Work&& work, StepOptions options = {}) {
     static_assert(detail::kMayBeAwaitedUnnamed<Work>,
                   "g++ 12 destroys the captures of a lambda inside co_await twice: give the lambda a name, "
                   "`const auto pay = [card] {...}; co_await steps.run(name, pay)`");
-    const auto shared = std::make_shared<std::decay_t<Work>>(std::forward<Work>(work));
-    using Returned = std::remove_cvref_t<decltype(detail::run_with_key(*shared, {}))>;
-    static_assert(
-        !std::is_same_v<Returned, Error>,
-        "the function of a run returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
-    const auto encoded = [shared](std::string_view key) -> Result<Bytes> {
-      if constexpr (std::is_void_v<Returned>)
-        return detail::run_with_key(*shared, key), Bytes();
-      else
-        return detail::stored_result(detail::run_with_key(*shared, key));
-    };
-    using Value = typename detail::ValueOf<Returned>::Type;
+    using Value = typename detail::ValueOf<detail::WorkResult<std::decay_t<Work>>>::Type;
     using Yielded = Result<Value>;
-    Step<Yielded> step(log_, {.kind = Kind::run,
-                              .name = name,
-                              .work = encoded,
-                              .incomplete_types = detail::incomplete_types_in<Value>()});
+    auto step = begin_run<Value>(name, options,
+                                 [shared = std::make_shared<std::decay_t<Work>>(std::forward<Work>(work))](
+                                     std::string_view key, const std::stop_token& stop) {
+                                   return detail::stored_result_of(*shared, key, stop);
+                                 });
     // A closure that holds a reference has no standard layout.
     if constexpr (std::is_class_v<Work> && std::is_trivially_copyable_v<Work> &&
                   !std::is_standard_layout_v<Work>)
@@ -126,11 +166,26 @@ class Steps {
     else
       return step;
   }
+  /// One `run` for a copy of each item, in parallel: `work(item)`, `work(item, key)` or `work(item, key,
+  /// stop_token)`. They begin when this is awaited, which yields their results in the order of the items.
+  template <std::ranges::input_range Items, class Work>
+  [[nodiscard]] auto run_each(std::string_view name, const Items& items, Work&& work,
+                              StepOptions options = {}) {
+    static_assert(detail::kMayBeAwaitedUnnamed<Work>,
+                  "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or "
+                  "give the lambda a name");
+    std::vector<std::ranges::range_value_t<Items>> copies;
+    for (const auto& item : items) copies.push_back(item);
+    return run_all(std::string(name), std::move(copies),
+                   std::make_shared<const std::decay_t<Work>>(std::forward<Work>(work)), options);
+  }
   /// A durable child, entity or workflow handles the message exactly once. It has no timeout.
   template <class R = detail::DeducedAnswer, class M>
   [[nodiscard]] Step<Result<detail::AnswerTo<R, M>>> call(std::string_view name, std::string_view to,
-                                                          M&& message) {
-    return {log_, with_message<detail::AnswerTo<R, M>>(Kind::call, name, to, std::forward<M>(message))};
+                                                          M&& message, CallStepOptions options = {}) {
+    auto request = with_message<detail::AnswerTo<R, M>>(Kind::call, name, to, std::forward<M>(message));
+    request.options.cancellable = options.cancellable;
+    return {log_, std::move(request)};
   }
   /// The same without an answer. It need not be awaited.
   template <class M>
@@ -157,6 +212,16 @@ class Steps {
                                              std::chrono::duration<Rep, Period> timeout) {
     return receive<Signal>(name, std::optional(in_range(timeout)));
   }
+  /// The index of the first of these receives, sleeps and calls to end. Await that step for its result, which
+  /// may be a cancel. The others stay open, but a receive takes no signal until it is awaited again.
+  template <class... Held>
+  [[nodiscard]] Step<std::size_t> first_of(std::string_view name, Held&&... held) {
+    static_assert(sizeof...(Held) > 0 && (std::is_lvalue_reference_v<Held> && ...),
+                  "steps.first_of() takes steps that are held in variables");
+    if (((held.log_ == nullptr) || ...)) throw std::logic_error("a Step is used after it was moved from");
+    const std::array<std::uint32_t, sizeof...(Held)> members{held.position_...};
+    return {log_, {.kind = Kind::first_of, .name = name, .members = members}};
+  }
   [[nodiscard]] Step<std::chrono::system_clock::time_point> now(std::string_view name) {
     return {log_, {.kind = Kind::now, .name = name}};
   }
@@ -168,6 +233,29 @@ class Steps {
  private:
   using Kind = detail::StepKind;
 
+  template <class Value>
+  Step<Result<Value>> begin_run(std::string_view name, StepOptions options, detail::StepWork work) {
+    return {log_,
+            {.kind = Kind::run,
+             .name = name,
+             .work = std::move(work),
+             .incomplete_types = detail::incomplete_types_in<Value>(),
+             .options = options}};
+  }
+  template <class Item, class Work,
+            class Value = typename detail::ValueOf<detail::WorkResult<const Work, const Item>>::Type>
+  Flow<std::vector<Result<Value>>> run_all(std::string name, std::vector<Item> items,
+                                           std::shared_ptr<const Work> work, StepOptions options) {
+    std::vector<Step<Result<Value>>> open;
+    open.reserve(items.size());
+    for (Item item : items)
+      open.push_back(begin_run<Value>(
+          name, options, [work, item = std::move(item)](std::string_view key, const std::stop_token& stop) {
+            return detail::stored_result_of<const Work, const Item>(*work, key, stop, item);
+          }));
+    const auto all = when_all(std::move(open));
+    co_return co_await all;
+  }
   template <class Answer, class M>
   static detail::StepRequest with_message(Kind kind, std::string_view name, std::string_view to,
                                           M&& message) {

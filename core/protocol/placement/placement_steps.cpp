@@ -69,7 +69,10 @@ void Placement::evaluate_activation(Child& child, LocalChild* local) {
   if (owner == ctx_.self() || (!leaves && !child.durable() && !lacks_host))
     return deferrals_.forget(child.uid);
   if (!facts_.knows_owners() || (!leaves && facts_.moves_held())) return wait(child);
-  if (!owner) return facts_.exits() ? supervisor_.stop(child.uid, StopReason::shutdown) : wait(child);
+  if (!owner && !facts_.exits()) return wait(child);
+  if (!owner && facts_.partitions().types().is_workflow(id))
+    return supervisor_.stop_at_rest(child.uid, false);
+  if (!owner) return supervisor_.stop(child.uid, StopReason::shutdown);
   if (lacks_host) return supervisor_.stop(child.uid, StopReason::move);
   deferrals_.set_exiting(facts_.exits());
   if (local->state == LocalState::starting || is_deferred(*local, owner)) return wait(child);

@@ -350,6 +350,13 @@ Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner&
   return good ? good : Error{ErrorCode::invalid, "state: " + good.error().message};
 }
 
+void load_exported(const WorkerClass& type, Worker& worker, const store::Contents::Owner& owner) {
+  const auto record = decode_record(*owner.record).value();
+  ImportedTables tables(owner.entries, record.last_table.value_or(0));
+  const processhub::detail::UsesTableStorage with_entries(&tables);
+  type.load(worker, record.state);
+}
+
 Json mistake_at(std::size_t index, const std::exception& error) {
   const std::string_view why = error.what();  // without "specs[49]: "
   const auto end = why.find("]: ");

@@ -29,6 +29,8 @@ std::uint64_t take_hash(AdminArgs& args, std::string_view name);
 
 /// What the owner's class would not read, or would read as a default. `lenient`: see first_mistake().
 Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient);
+/// Of an owner with a record. Throws what the class throws.
+void load_exported(const WorkerClass& type, Worker& worker, const store::Contents::Owner& owner);
 /// {"index", "error"}
 Json mistake_at(std::size_t index, const std::exception& error);
 

@@ -87,7 +87,7 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         for _ in ('dormant', 'active'):
             text = self.run_tool('hubctl', 'inspect', 'errand/1')
             self.assertRegex(text,
-                             r'(?s)is blocked.*thrown 6 times.*1 +check +run .* 6 +'
+                             r'(?s)is blocked.*failed 6 times.*1 +check +run .* 6 +'
                              'the <b>file</b> is missing')
             self.assertNotIn('secret', text + self.run_tool('hubctl', 'entities', 'errand', '--state'))
         if browser.program():
@@ -109,6 +109,20 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         for number in '12':
             self.post('a', f'call/errand/{number}/errand', errand)
         self.assertNotIn('threads are in use', self.doctor())
+
+    def test_a_timeout_or_cancel_stops_the_work_and_doctor_names_work_that_goes_on(self):
+        self.start_flows()
+        pipe = self.folder / 'pipe'
+        os.mkfifo(pipe)
+        for number, errand in enumerate(({'polls_ms': 50}, {'polls_ms': 10**9, 'needs_file': str(pipe)})):
+            self.post('a', f'send/errand/{number}/errand', errand)
+        self.assertEqual(self.http('POST', 'call/errand/0/workflow_result').value['reason'], 'timeout')
+        self.assertEqual(self.hubctl('inspect', 'errand/0')['workflow']['steps'][0]['failures'], 2)
+        self.hubctl('call', 'errand/1', 'cancel_workflow')
+        eventually(lambda: "run 'poll' goes on after a cancel" in self.doctor())
+        self.addCleanup(os.close, os.open(pipe, os.O_RDWR))
+        self.assertEqual(self.http('POST', 'call/errand/1/workflow_result').value['reason'], 'cancelled')
+        self.assertNotIn('goes on', self.doctor())
 
     def check_page(self):
         web = self.enterContext(subprocess.Popen(

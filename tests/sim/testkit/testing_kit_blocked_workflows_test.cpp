@@ -71,7 +71,7 @@ TEST_CASE("blocked workflows: steps of one name differ by their receivers") {
   CHECK(*flows.call("a", "counter/1", Add{}) == 1);
 }
 
-TEST_CASE("blocked workflows: a run that keeps throwing waits for an operator") {
+TEST_CASE("blocked workflows: a run that keeps throwing is reported, and tries again each minute") {
   Log keys;
   bool works = false;
   Flows flows([&](ph::Steps& steps) -> Text {
@@ -81,15 +81,15 @@ TEST_CASE("blocked workflows: a run that keeps throwing waits for an operator") 
     });
   });
   flows.begin("flow/1", 10min);
-  REQUIRE(flows.call("a", "flow/1", Note{}));
-  CHECK((keys.size() == 6 && flows.view().status == Status::blocked && flows.view().step == "pay"));
-  CHECK(flows.shows("it has thrown 6 times: the bank is closed"));
+  CHECK((keys.size() == 15 && flows.view().status == Status::blocked && flows.view().step == "pay"));
+  CHECK(flows.shows("it has failed 15 times, and is tried again each minute: the bank is closed"));
   REQUIRE(flows.restart_child("a", "flow/1"));
-  flows.run_for(10min);
+  flows.run_for(1s);
+  CHECK(keys.size() == 16);
   works = true;
-  REQUIRE(flows.restart_child("a", "flow/1"));
-  CHECK(flows.result() == "paid");
-  CHECK(keys == Log(13, keys.at(0)));
+  flows.run_for(1min);
+  CHECK(flows.view().status == Status::completed);
+  CHECK(keys == Log(17, keys.at(0)));
 }
 
 TEST_CASE("blocked workflows: an exception undoes no wait, and a destructor makes no step") {

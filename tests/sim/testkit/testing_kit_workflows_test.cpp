@@ -93,10 +93,10 @@ TEST_CASE("workflows: signals are taken in order, early ones are kept, and an ab
   CHECK(flows.call("a", "flow/1", Note{}).error().reason == "ended");
   REQUIRE(flows.send("a", "flow/1", Note{}));
   flows.run_for(1s);
-  CHECK((flows.waiting_messages().empty() && flows.dead_letters().empty()));
+  CHECK((flows.waiting_messages().empty() && flows.dead_letters().back().error.ends_with("has ended")));
 }
 
-TEST_CASE("workflows: a cancel ends the open or next wait once, after an open call") {
+TEST_CASE("workflows: a cancel ends the open or next wait, after an open call") {
   Flows flows([](ph::Steps& steps) -> Text {
     if (steps.id() == "flow/2") co_return co_await await_note(steps);
     const auto child = co_await steps.call("child", "flow/2", Begin{});
@@ -110,8 +110,6 @@ TEST_CASE("workflows: a cancel ends the open or next wait once, after an open ca
   flows.run_for(10s);
   CHECK(flows.view().step == "child");
   REQUIRE(flows.call("a", "flow/2", ph::CancelWorkflow{}));
-  flows.run_for(2s);
-  REQUIRE(flows.call("a", "flow/1", ph::CancelWorkflow{}));
   CHECK(flows.result() == "cancelled cancelled undone");
   CHECK(flows.view().status == Status::cancelled);
 }

@@ -152,8 +152,9 @@ class Shop {
         return id + " has not ended: " + view.json;
     for (const auto box : {store::Box::waiting, store::Box::dead})
       for (const auto& [key, message] : store.all_messages(box))
-        return fmt::format("the message {} for {} is left ({})", message.name, message.receiver,
-                           message.error);
+        if (box != store::Box::dead || message.name != "approve")  // a late signal
+          return fmt::format("the message {} for {} is left ({})", message.name, message.receiver,
+                             message.error);
     return {};
   }
 

@@ -67,8 +67,11 @@ void print_workflow(std::ostream& out, const Json& inside) {
   const auto& workflow = inside.at("workflow");
   out << "\nThe workflow is " << shown_text(workflow.value("status", ""));
   if (const auto version = workflow.value("version", 0); version != 0) out << ", in version " << version;
+  if (const auto text = workflow.value("status_text", ""); !text.empty())
+    out << " (" << shown_text(text) << ')';
   if (const auto kept = workflow.value("kept_signals", 0); kept != 0) out << "; signals that wait: " << kept;
-  if (workflow.value("is_cancel_pending", false)) out << "; its next sleep or receive will be cancelled";
+  if (workflow.value("is_cancel_pending", false))
+    out << "; its next sleep, receive or cancellable step will be cancelled";
   if (const auto error = workflow.value("error", ""); !error.empty()) out << ": " << shown_text(error);
   out << '\n';
   TextTable table({"STEP", "NAME", "KIND", "BEGAN", "TOOK", "FAILURES", "ERROR"});

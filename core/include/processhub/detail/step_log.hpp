@@ -8,19 +8,41 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
+#include "processhub/caller_info.hpp"
 #include "processhub/detail/omitted_members.hpp"
 #include "processhub/send_answer.hpp"
+
+namespace processhub {
+
+/// Of a `run`.
+struct StepOptions {
+  /// After so many attempts have thrown or timed out, the step yields an error. 0: it tries for ever.
+  std::uint32_t attempts = 0;
+  /// Of each attempt, from its beginning. It sets the work's std::stop_token. 0: none.
+  std::chrono::milliseconds timeout{};
+  /// A cancel ends the step unless its work is running, and sets the std::stop_token otherwise.
+  bool cancellable = false;
+};
+
+/// Of a `call`.
+struct CallStepOptions {
+  /// A cancel is passed on to the workflow that was called, whose answer then ends the step.
+  bool cancellable = false;
+};
+
+}  // namespace processhub
 
 namespace processhub::detail {
 
 /// Part of the store format.
-enum class StepKind : std::uint8_t { run, call, send, sleep, receive, now, random };
+enum class StepKind : std::uint8_t { run, call, send, sleep, receive, now, random, first_of, patch };
 
 /// Takes the step's idempotency key, and returns its encoded result. Any thread.
-using StepWork = std::function<Result<Bytes>(std::string_view key)>;
+using StepWork = std::function<Result<Bytes>(std::string_view key, const std::stop_token& stop)>;
 
 struct StepRequest {
   StepKind kind{};
@@ -31,6 +53,8 @@ struct StepRequest {
   std::optional<std::chrono::milliseconds> delay{};
   StepWork work{};
   std::span<const IncompleteType> incomplete_types{};  ///< in its message and result
+  StepOptions options{};
+  std::span<const std::uint32_t> members{};  ///< of first_of, by their positions
 };
 
 class StepReader {
@@ -46,6 +70,10 @@ class StepLog {
  public:
   virtual const std::string& id() const = 0;
   virtual std::uint32_t version() const = 0;
+  virtual CallerInfo caller() const = 0;
+  virtual CallerInfo signal_caller() const = 0;
+  virtual void set_status(std::string_view text) = 0;
+  virtual bool patched(std::string_view name) = 0;
   /// Returns the position of the step.
   virtual std::uint32_t begin(StepRequest request) = 0;
   /// False: the flow has to suspend. Otherwise `reader` has the result.
