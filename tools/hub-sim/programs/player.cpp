@@ -1,13 +1,12 @@
 // Plays the steps of a program that come from outside, waits for their end, and collects what the auditor
 // needs.
 #include <algorithm>
-#include <future>
 
 #include <fmt/format.h>
 
 #include "tools/hub-sim/programs/audit/auditor.hpp"
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
-#include "tools/hub-sim/programs/world.hpp"
+#include "tools/hub-sim/programs/workflow_player.hpp"
 
 namespace processhub::programs {
 
@@ -32,6 +31,7 @@ class Player {
     put_node_with_store_first();
     if (needs_all && !program_.is_calm()) world_.restore_quorum(members_.front());
     await_silence();
+    workflows_.finish(members_.front());
     recorder_.is_closed = true;
     auto remainders = collect();
     // A retry of a reminder may be up to half a minute away.
@@ -79,13 +79,15 @@ class Player {
 
   void perform(const Step& step) {
     // Many rules spare a child that is younger than the slack, which may be longer than the whole program.
-    if (recorder_.slack > 0s && !step.is("cluster config worker ensure") && !std::exchange(is_set_up_, true))
+    if (recorder_.slack > 0s && !step.is("cluster config worker workflow ensure") &&
+        !std::exchange(is_set_up_, true))
       wait(std::chrono::ceil<Duration>(recorder_.slack));
     if (step.is("wait")) return wait(step.delay());
     if (step.is("join") || members_.empty()) join(step);
-    if (step.is("cluster config worker join")) return;
+    if (step.is("cluster config worker workflow join")) return;
     const auto node = node_of(step);
     if (step.is("full_stop")) return stop_all(step, node);
+    if (step.is(kWorkflowVerbs)) return await(workflows_.perform(step, node));
     if (step.is("leave drain") && !may_give_up_children(node)) return;
     if (step.has("key")) last_keyed_ = &step;
     const auto& meant = step.is("repeat") && last_keyed_ != nullptr ? *last_keyed_ : step;
@@ -96,9 +98,15 @@ class Player {
     if (step.is("undrain leave crash vanish")) drained_.erase(node);
     if (step.is("leave crash vanish")) std::erase(members_, node), gone_[node] = !step.is("leave");
     if (members_.empty()) join(step);
-    if (step.has("awaited"))
-      world_.run_until([&] { return recorder_.read([&](const History&) { return action.is_done(); }); },
-                       kCallTimeout);
+    if (step.has("awaited")) await_end(action);
+  }
+
+  void await(const Action* action) {
+    if (action != nullptr && action->step->has("awaited")) await_end(*action);
+  }
+  void await_end(const Action& action) {
+    world_.run_until([&] { return recorder_.read([&](const History&) { return action.is_done(); }); },
+                     kCallTimeout);
   }
 
   /// One node returns at once, and with `all` the others too.
@@ -183,17 +191,6 @@ class Player {
     throw Finding{"comes_to_rest", "the workers keep running"};
   }
 
-  template <class Answer>
-  Result<Answer> ask(const std::string& id, const std::string& name, const Bytes& body) {
-    const auto promise = std::make_shared<std::promise<Result<Bytes>>>();
-    auto future = promise->get_future();
-    world_.call(members_.front(), id, name, body,
-                [promise](const Result<Bytes>& answer) { promise->set_value(answer); });
-    if (world_.run_until([&] { return future.wait_for(0s) == std::future_status::ready; }, 2 * kCallTimeout))
-      return detail::decode_answer<Answer>(future.get());
-    return {ErrorCode::timeout, "no answer"};
-  }
-
   /// Restarts the worker if it has failed, because its state counts all the same.
   Result<Remainder> remainder_of(int worker) {
     static const Step kRestart{"restart"};
@@ -213,14 +210,15 @@ class Player {
       left.metadata = child->spec.metadata["by"];
     }
     if (left.exists) {
-      const auto contents = ask<Contents>(id, "read_contents", encode(ReadContents()));
+      const auto contents = world_.ask<Contents>(node, id, ReadContents());
       if (!contents) return {ErrorCode::invalid, id + " does not answer: " + contents.error().message};
       left.segments = contents->segments;
       left.table = contents->table;
     }
     if (!recorder_.workers[worker]->has("view")) return left;
     const auto [finder, name, query] = detail::find_call_for<SegmentCount>(recorder_.type_of(worker), {});
-    const auto page = ask<ViewPage<SegmentCount>>(std::string(finder), std::string(name), query);
+    const auto page =
+        world_.ask_raw<ViewPage<SegmentCount>>(node, std::string(finder), std::string(name), query);
     if (!page) return page.error();
     if (!page->rows.empty()) left.view = page->rows.front().view.segments;
     return left;
@@ -246,6 +244,7 @@ class Player {
   Recorder& recorder_;
   const Program& program_;
   World& world_;
+  WorkflowPlayer workflows_{recorder_, world_};
   const int first_nodes_ = std::max(program_.root.part("cluster").number("nodes"), 1);
   int names_ = 0;
   bool is_set_up_ = false;

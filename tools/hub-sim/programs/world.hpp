@@ -2,6 +2,8 @@
 // player's thread uses it, but its callbacks may run on any.
 #pragma once
 
+#include <future>
+
 #include "processhub/testing.hpp"
 #include "tools/hub-sim/programs/model/recorder.hpp"
 
@@ -36,6 +38,21 @@ class World {
                     Answer answer) = 0;
   virtual std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) = 0;
   virtual std::vector<testing::StoredMessage> stored_messages(const std::string& node, bool dead) = 0;
+
+  template <class Value, class Message>
+  Result<Value> ask(const std::string& node, const std::string& id, const Message& message) {
+    return ask_raw<Value>(node, id, std::string(message_name<Message>()), encode(message));
+  }
+  template <class Value>
+  Result<Value> ask_raw(const std::string& node, const std::string& id, const std::string& name,
+                        const Bytes& body) {
+    const auto promise = std::make_shared<std::promise<Result<Bytes>>>();
+    auto future = promise->get_future();
+    call(node, id, name, body, [promise](const Result<Bytes>& answer) { promise->set_value(answer); });
+    if (run_until([&] { return future.wait_for(Duration()) == std::future_status::ready; }, 2 * kCallTimeout))
+      return detail::decode_answer<Value>(future.get());
+    return {ErrorCode::timeout, "no answer"};
+  }
 };
 
 /// Of every node.

@@ -16,4 +16,7 @@ std::optional<Finding> audit_full_stop(const Recorder& recorder, const History& 
                                        const std::vector<Remainder>& before,
                                        const std::vector<Remainder>& after);
 
+std::optional<Finding> audit_workflow(const Recorder& recorder, const History& history, int workflow,
+                                      const Outcome& outcome);
+
 }  // namespace processhub::programs

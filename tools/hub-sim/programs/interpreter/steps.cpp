@@ -206,7 +206,10 @@ void Interpreter::check_context() {
   check(object_->is_durable ? ctx().recovered() || object_->loaded.empty() : !ctx().recovered(), "recovered");
   check(ctx().lookup(id).value_or(ChildInfo{{.id = id}}).spec.id == id && !ctx().hub().lookup("nobody"),
         "lookup");
-  check(all(ctx().list(), [](const ChildSpec& spec) { return spec.type.starts_with('w'); }), "list");
+  check(
+      all(ctx().list(),
+          [](const ChildSpec& spec) { return spec.type.starts_with('w') || spec.id.starts_with(spec.type); }),
+      "list");
   check(all(ctx().by_tag(kTag), [](const ChildSpec& spec) { return spec.tag == kTag; }), "by_tag");
   check(ctx().by_metadata({{"by", "nobody"}}).empty(), "by_metadata");
   check(all(ctx().children(), is_own) && all(ctx().children_of(id), is_own), "children");

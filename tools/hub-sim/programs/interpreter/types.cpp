@@ -1,5 +1,6 @@
 // The classes that give an Interpreter its state, and their registration.
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
+#include "tools/hub-sim/programs/interpreter/workflows.hpp"
 
 namespace processhub::programs {
 
@@ -159,6 +160,7 @@ WorkerTypes types_of(Recorder& recorder, bool is_old) {
           .hosted = worker.text("executor") == "process"};
     types.add(std::move(type));
   }
+  add_workflows(types, recorder);
   return types;
 }
 

@@ -26,6 +26,9 @@ const Weights kScriptSteps{{"put", 8}, {"call", 8}, {"send", 8}, {"cast", 3}, {"
     {"open", 4}, {"busy", 1}};
 const Weights kWaitSteps{{"sleep", 8}, {"await", 6}, {"gate", 4}, {"saved", 2}, {"blocking", 2}, {"completion", 2}};
 const Weights kEndSteps{{"", 20}, {"error", 10}, {"throw", 5}, {"drop", 1}, {"finish", 2}, {"stop_self", 1}};
+const Weights kFlowSteps{{"run", 6}, {"sleep", 4}, {"receive", 5}, {"first_of", 5}, {"call", 4}, {"send", 2}, {"patch", 3},
+    {"now", 1}, {"status", 1}};
+const Weights kStepsForFlows{{"signal", 10}, {"begin", 3}, {"cancel_workflow", 3}, {"result", 2}, {"deploy", 2}};
 const Weights kForms{{"", 6}, {"task", 8}, {"reply", 4}, {"sure", 2}, {"read", 2}, {"const_task", 1}, {"raw", 1}};
 const Weights kMarks{{"", 4}, {"transactional", 8}, {"exclusive", 2}, {"reentrant", 2}, {"inline", 1}};
 /// The steps of a seed's theme are always on, and three times as likely.
@@ -37,7 +40,8 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "call task sleep successors ensure.ordinary crash",
     "join leave migrate put cluster.old join.old worker.state",
     "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
-    "full_stop join join.storeless worker.entity"};
+    "full_stop join join.storeless worker.entity",
+    "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle"};
 // clang-format on
 
 class Generator {
@@ -48,10 +52,13 @@ class Generator {
     std::vector<Step> steps{cluster(), config()};
     if (has_faults_) steps.push_back(faults());
     for (int number = 0; number < workers_; ++number) steps.push_back(worker(number));
+    for (int number = 0; number < workflows_; ++number) steps.push_back(workflow(steps[1]));
     for (int number = 0; number < workers_; ++number)
       if (rng_.chance(is_of_theme("ensure") ? 0.7 : 0.95))
         steps.push_back({"ensure", {{"to", std::to_string(number)}, {"awaited", ""}}});
+    if (workflows_ > 0 && rng_.chance(0.8)) steps.push_back({"begin", {{"sent", ""}}});
     for (int left = between(5, 30); left > 0; --left) {
+      if (workflows_ > 0 && rng_.chance(0.6)) steps.push_back(step_for_flow());
       if (has_faults_ && rng_.chance(0.15)) steps.push_back(outside_step(pick(kFaultSteps)));
       add_burst(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
@@ -92,6 +99,7 @@ class Generator {
     offer(step, "worker_turn_max", 0.7, {"2ms", "10ms"});
     offer(step, "worker_stop_max", 0.7, {"5ms", "30ms"});
     offer(step, "worker_start_max", 0.5, {"5ms", "30ms"});
+    offer(step, "worker_blocking_max", 0.5, {"40ms"});
     offer(step, "delay_max", 0.5, {"2ms", "10ms"});
     return step;
   }
@@ -145,6 +153,52 @@ class Generator {
     if (is_on("publish") && rng_.chance(0.7)) step.options["subscribes"];
     for (const auto* hook : {"on_start", "on_stop", "on_role"})
       if (is_on(hook) && rng_.chance(0.5)) step.body.push_back({hook, {}, script(number, 1, false, true)});
+    return step;
+  }
+
+  /// A run that has failed send_attempts times would pause for a minute.
+  Step workflow(const Step& config) {
+    Step step{"workflow", {}, flow_script(between(2, 10), config.text("send_attempts") != "1")};
+    offer(step, "idle", 0.8, {"1", "20"});
+    return step;
+  }
+
+  std::vector<Step> flow_script(int size, bool may_fail) {
+    std::vector<Step> steps;
+    for (int left = size; left > 0; --left) {
+      auto& step = steps.emplace_back(flow_step(pick(kFlowSteps), may_fail));
+      if (step.is("first_of"))
+        for (const auto* verb :
+             {rng_.chance(0.8) ? "receive" : "call", rng_.chance(0.6) ? "receive" : "sleep"})
+          step.body.push_back(flow_step(verb, may_fail));
+      if (size > 1 && (step.is("patch") || (step.is("first_of receive sleep call") && rng_.chance(0.3))))
+        step.body.push_back(flow_script(1, may_fail).front());
+    }
+    return steps;
+  }
+
+  Step flow_step(const std::string& verb, bool may_fail) {
+    Step step{verb};
+    if (step.is("sleep receive")) step.options["ms"] = rng_.pick(Words{"0", "3", "30", "100", "250", "500"});
+    if (step.is("receive") && rng_.chance(0.4)) step.options["other"];
+    if (step.is("sleep receive")) offer(step, "unread", 0.15);
+    if (step.is("first_of")) offer(step, "all", 0.5);
+    if (step.is("call") && rng_.chance(0.5)) step.options["to"] = "1";
+    if (step.is("call run") && rng_.chance(0.5)) step.options["cancellable"];
+    if (!step.is("run")) return step;
+    if (may_fail) offer(step, "fails", 0.5, {"1", "2"});
+    if (may_fail) offer(step, "timeout", 0.3, {"5"});
+    if (step.has("timeout") || rng_.chance(0.3)) step.options["attempts"] = rng_.pick(Words{"1", "2"});
+    offer(step, "each", 0.4);
+    return step;
+  }
+
+  Step step_for_flow() {
+    Step step{pick(kStepsForFlows),
+              {{"to", rng_.chance(0.7) ? "0" : "1"}, {"via", std::to_string(between(0, 3))}}};
+    if (rng_.chance(0.5)) step.options["sent"];
+    if (step.is("signal") && rng_.chance(0.4)) step.options["other"];
+    if (step.has("sent") && !step.is("result") && rng_.chance(0.3)) step.options["awaited"];
     return step;
   }
 
@@ -256,6 +310,7 @@ class Generator {
   const std::string theme_ = rng_.pick(kThemes);
   const int nodes_ = between(1, 3);
   const int workers_ = between(1, 5);
+  const int workflows_ = is_of_theme("workflows") || rng_.chance(0.2) ? between(1, 2) : 0;
   std::map<std::string, bool> features_{};
 };
 

@@ -46,6 +46,10 @@ std::string History::str() const {
                                                     : "ok " + one.detail));
   }
   for (const auto& one : erasures.value_or(std::vector<Erasure>())) events.emplace(one.logged, one.line);
+  for (std::size_t number = 0; number < replays.size(); ++number)
+    for (const auto& sight : replays[number].path)
+      events.emplace(sight.seen, fmt::format("  replay {} of workflow {}: line {}", number + 1,
+                                             replays[number].workflow, sight.text));
   events.erase(kNotYet);
   std::string out;
   for (const auto& [at, text] : events)

@@ -92,6 +92,33 @@ struct Erasure {
   Moment logged{};
 };
 
+/// What the function of a workflow has seen at one of its steps.
+struct Sight {
+  std::string text{};  ///< such as "12 receive signal 7", with the line of the step
+  Moment seen{};
+};
+
+/// The path of one replay so far.
+struct Replay {
+  int workflow = 0;
+  std::vector<Sight> path{};
+};
+
+/// One execution of the work of a `run`.
+struct Work {
+  int workflow = 0;
+  std::string key{};
+  std::vector<std::string> path{};  ///< before it
+  bool has_returned = false;
+};
+
+/// What is left of a workflow.
+struct Outcome {
+  std::vector<std::string> path{};    ///< its output
+  std::vector<std::string> posted{};  ///< the labels that its ledger has got
+  std::size_t dead_signals = 0;
+};
+
 /// A broken rule.
 struct Finding {
   std::string rule{};
@@ -103,6 +130,9 @@ struct History {
   std::deque<Run> runs{};
   std::deque<Segment> segments{};
   std::deque<Action> actions{};
+  std::deque<Replay> replays{};
+  std::deque<Work> works{};
+  std::map<int, Moment> first_reached{};           ///< by the line of a workflow's step
   std::optional<std::vector<Erasure>> erasures{};  ///< nothing: the world does not read the logs
   std::vector<Finding> findings{};                 ///< that the worker's own code has noticed
 

@@ -16,7 +16,8 @@ constexpr std::string_view kOtherVerbs =
     "call call_all cast send ask publish broadcast remind forget_reminder subscribe unsubscribe "
     "start ensure stop restart migrate metadata lock operate look find "
     "after every cancel post spawn monitor unmonitor open busy put "
-    "sleep await saved blocking completion gate error throw drop finish stop_self";
+    "sleep await saved blocking completion gate error throw drop finish stop_self "
+    "workflow run receive first_of patch now status begin signal cancel_workflow result deploy";
 
 /// Of all steps but those that pass theirs to the simulator or the hub.
 constexpr std::string_view kOptions =
@@ -24,7 +25,7 @@ constexpr std::string_view kOptions =
     "view "
     "defers_moves timer subscribes to via at_home awaited client with_store again only ms far node ordinary "
     "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
-    "user traced old storeless file";
+    "user traced old storeless file attempts cancellable fails each other sent unread";
 
 bool is_option(const std::string& name, const std::string& value) {
   static const std::map<std::string_view, std::string_view> kChoices{
@@ -122,10 +123,10 @@ std::string Program::str() const {
   return out;
 }
 
-std::vector<const Step*> Program::workers() const {
+std::vector<const Step*> Program::declared(std::string_view verb) const {
   std::vector<const Step*> all;
   for (const auto& step : root.body)
-    if (step.verb == "worker") all.push_back(&step);
+    if (step.verb == verb) all.push_back(&step);
   return all;
 }
 

@@ -48,7 +48,8 @@ struct Program {
   static Result<Program> parse(std::string_view text);
   std::string str() const;
 
-  std::vector<const Step*> workers() const;
+  /// "worker" or "workflow".
+  std::vector<const Step*> declared(std::string_view verb) const;
   /// An option of the hub, as in a config file.
   std::string config(std::string_view key) const { return root.part("config").text(key); }
   /// It has no fault. Joins, leaves, drains and the exceptions of its own scripts are none.

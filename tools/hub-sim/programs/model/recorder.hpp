@@ -50,10 +50,13 @@ struct Envelope {
 
 class Recorder {
  public:
-  explicit Recorder(const Program& played) : program(played), workers(played.workers()) {}
+  explicit Recorder(const Program& played)
+      : program(played), workers(played.declared("worker")), workflows(played.declared("workflow")) {}
 
   const Program& program;
   const std::vector<const Step*> workers;
+  const std::vector<const Step*> workflows;
+  std::atomic<bool> is_deployed{false};  ///< later replays have the code in their `patch` steps
   std::function<Moment()> clock{};
   /// A simulated host that has been killed still runs to the end of its step.
   std::function<bool()> is_in_dead_host = [] { return false; };

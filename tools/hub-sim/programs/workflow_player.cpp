@@ -1,0 +1,73 @@
+#include "tools/hub-sim/programs/workflow_player.hpp"
+
+#include "core/api/sending.hpp"
+#include "core/api/system_messages.hpp"
+#include "processhub/workflow.hpp"
+#include "tools/hub-sim/programs/audit/auditor.hpp"
+#include "tools/hub-sim/programs/interpreter/workflows.hpp"
+
+namespace processhub::programs {
+
+const Action* WorkflowPlayer::perform(const Step& step, const std::string& node) {
+  if (step.is("deploy")) recorder_.is_deployed = true;
+  if (step.is("deploy") || recorder_.workflows.empty()) return nullptr;
+  auto& action =
+      recorder_.begin(step, nullptr, static_cast<int>(step.number("to") % recorder_.workflows.size()), node);
+  std::string name(step.is("begin")     ? message_name<BeginFlow>()
+                   : step.is("result")  ? message_name<WorkflowResult>()
+                   : !step.is("signal") ? message_name<CancelWorkflow>()
+                   : step.has("other")  ? message_name<OtherSignal>()
+                                        : message_name<Signal>());
+  auto body = step.is("signal") ? encode(Signal{action.number}) : encode(BeginFlow());
+  if (step.has("sent") && !step.is("result"))
+    body = encode(envelope_of(std::exchange(name, kSendMessage), body, {}));
+  world_.call(node, workflow_id(action.worker), name, std::move(body),
+              [this, &action](const Result<Bytes>& answer) {
+                recorder_.end(action, answer ? Result<void>() : answer.error());
+              });
+  return &action;
+}
+
+/// After faults, a step may wait for an operator.
+std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::string& node) {
+  for (int round = 0;; ++round) {
+    const auto output = world_.ask<std::vector<std::string>>(node, workflow_id(workflow), BeginFlow());
+    if (output) return *output;
+    if (round == 8) throw Finding{"workflow_ends", workflow_id(workflow) + ": " + output.error().message};
+    for (int other = workflow; other < std::ssize(recorder_.workflows) && !recorder_.program.is_calm();
+         ++other)
+      (void)world_.ask<void>(node, workflow_id(other), RetryWorkflow());
+  }
+}
+
+void WorkflowPlayer::finish(const std::string& node) {
+  std::vector<Outcome> outcomes;
+  for (int workflow = 0; workflow < std::ssize(recorder_.workflows); ++workflow)
+    outcomes.push_back({output_of(workflow, node)});
+  const auto is_own = [](const testing::StoredMessage& one) {
+    return one.receiver.starts_with('f') || one.receiver.starts_with("ledger/");
+  };
+  const auto is_done = [](const History& history) {
+    return std::ranges::all_of(
+        history.actions, [](const Action& one) { return !one.step->is(kWorkflowVerbs) || one.is_done(); });
+  };
+  for (int round = 0;
+       !recorder_.read(is_done) || std::ranges::any_of(world_.stored_messages(node, false), is_own);
+       ++round) {
+    if (round == 600) throw Finding{"workflow_ends", "a message of a workflow keeps waiting"};
+    world_.run_until([] { return false; }, std::chrono::milliseconds(100));
+  }
+  for (int workflow = 0; workflow < std::ssize(outcomes); ++workflow) {
+    auto& outcome = outcomes[workflow];
+    const auto posted = world_.ask<std::vector<std::string>>(node, ledger_id(workflow), PostLabel());
+    if (!posted) throw Finding{"workflow_ends", ledger_id(workflow) + ": " + posted.error().message};
+    outcome.posted = *posted;
+    for (const auto& dead : world_.stored_messages(node, true))
+      if (dead.receiver == workflow_id(workflow) && dead.message.ends_with("signal")) ++outcome.dead_signals;
+    if (auto finding = recorder_.read(
+            [&](const History& all) { return audit_workflow(recorder_, all, workflow, outcome); }))
+      throw *finding;
+  }
+}
+
+}  // namespace processhub::programs
