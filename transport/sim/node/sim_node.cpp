@@ -51,6 +51,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
       site(), std::move(core),
       std::make_unique<SimTransport>(services_.network, host_, loop_, services_.speaks_next_version));
   const auto report = [this](protocol::LogLevel level, std::string text) {
+    if (level == protocol::LogLevel::debug) return;  // these lines quote trace ids, which no seed determines
     services_.observer.on_effect(*this, protocol::effect::Log{LogPart::workers, level, std::move(text)});
   };
   workers_ = std::make_unique<SimWorkers>(WorkerSite{
