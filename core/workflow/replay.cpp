@@ -133,7 +133,9 @@ bool Replay::take(std::uint32_t position, detail::StepReader& reader) {
 void Replay::set_status(std::string_view text) {
   if (is_unloaded_) return;
   check_thread();
-  status_text_ = storable_text(text.substr(0, kLongestName));
+  auto size = std::min(text.size(), kLongestName);
+  while (size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;  // whole characters
+  status_text_ = storable_text(text.substr(0, size));
 }
 
 // -- the beginning of a step

@@ -20,10 +20,21 @@ struct Runs::Attempt {
   std::optional<Result<Bytes>> result{};
   std::optional<std::string> thrown{};
 
-  bool is_cancelled = false;  ///< otherwise a stop is its timeout
+  bool is_cancelled = false;      ///< otherwise a stop is its timeout
+  const char* ignored = nullptr;  ///< the cause of a stop that it has not obeyed for a while
   TimerId timer = 0;
   std::shared_ptr<void> alone{};
 };
+
+Runs::~Runs() {
+  cell_.cancel(next_try_alone_);
+  for (const auto& [position, attempt] : attempts_) attempt->stop.request_stop();
+}
+
+void Runs::on_stop() {
+  for (const auto& [position, attempt] : attempts_)
+    journal_.steps.update(position, [](StepRecord& step) { --step.unfinished; });
+}
 
 /// A node's death may have had another cause, so one or two are never enough.
 std::uint32_t Runs::most_unfinished() const {
@@ -74,6 +85,22 @@ void Runs::retry_all() {
 
 // -- the beginning of an attempt
 
+/// A cancel that was stored before the activation, or before the retry was due, may still wait there.
+std::optional<WallTime> Runs::inbox_awaited_by(std::uint32_t position) const {
+  if (!open_.at(position).options.cancellable) return std::nullopt;
+  const auto& inbox = cell_.durable()->inbox();
+  const auto time = std::max(WallTime(Duration(inbox.first_read_at())),
+                             journal_.steps.at(position).due.value_or(WallTime()));
+  return time > WallTime(Duration(inbox.taken_until())) ? std::optional(time) : std::nullopt;
+}
+
+std::optional<WallTime> Runs::awaited_inbox() const {
+  if (attempts_.size() >= steps().threads()) return std::nullopt;
+  for (const auto position : ready_)
+    if (const auto time = inbox_awaited_by(position)) return time;
+  return std::nullopt;
+}
+
 /// Runs that were lost with several nodes take turns, so that only the one that ends nodes is blamed.
 void Runs::begin_ready() {
   for (const auto now = recorder_.now(); !retries_.empty() && retries_.begin()->first <= now;)
@@ -81,6 +108,7 @@ void Runs::begin_ready() {
   if (cell_.is_moving() || cell_.stopping) return;
   for (auto at = ready_.begin(); at != ready_.end() && attempts_.size() < steps().threads();) {
     const auto position = *at++;
+    if (inbox_awaited_by(position)) continue;
     const bool is_suspect = 2 * journal_.steps.at(position).unfinished >= most_unfinished();
     if (auto alone = is_suspect ? steps().try_run_alone() : nullptr; alone || !is_suspect)
       begin(position, std::move(alone));
@@ -134,11 +162,19 @@ void Runs::request_stop(std::uint32_t position, const char* cause) {
   steps().withdraw(cell_.serial(), &attempt.began);
   cell_.cancel(attempt.timer);
   attempt.timer = cell_.after(3s, [this, position, cause] {
-    cell_.raise(runtime::WorkerConcerns::step_ignores_stop,
-                {"step_ignores_stop", false,
-                 fmt::format("the work of {} goes on after {}", describe_step(journal_, position), cause),
-                 "let it take a std::stop_token and watch it, or give its I/O a timeout"});
+    attempts_.at(position)->ignored = cause;
+    show_ignored_stop();
   });
+}
+
+void Runs::show_ignored_stop() {
+  constexpr auto kConcern = runtime::WorkerConcerns::step_ignores_stop;
+  const auto first = std::ranges::find_if(attempts_, [](const auto& one) { return one.second->ignored; });
+  if (first == attempts_.end()) return cell_.services().concerns().clear(kConcern, cell_.serial());
+  cell_.raise(kConcern, {"step_ignores_stop", false,
+                         fmt::format("the work of {} goes on after {}", describe_step(journal_, first->first),
+                                     first->second->ignored),
+                         "let it take a std::stop_token and watch it, or give its I/O a timeout"});
 }
 
 void Runs::cancel_all() {
@@ -158,13 +194,14 @@ void Runs::cancel_all() {
 // -- its end
 
 Task<> Runs::await_end(std::uint32_t position, detail::WaitPtr wait) {
-  const WorkerOperation<void> work(std::move(wait), std::make_shared<detail::Outcome<void>>(Result<void>()));
+  const auto outcome = std::make_shared<detail::Outcome<void>>();
+  outcome->result.emplace();
+  const WorkerOperation<void> work(std::move(wait), outcome);
   (void)co_await work;
   const auto attempt = attempts_.extract(position).mapped();
   cell_.cancel(attempt->timer);
   attempt->alone = nullptr;
-  if (attempt->stop.stop_requested())
-    cell_.services().concerns().clear(runtime::WorkerConcerns::step_ignores_stop, cell_.serial());
+  if (attempt->ignored != nullptr) show_ignored_stop();
   on_ended(position, *attempt);
   std::function(owner_.advance)();
 }

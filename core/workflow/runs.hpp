@@ -27,7 +27,8 @@ class Runs {
       : journal_(journal), recorder_(recorder), cell_(cell), owner_(std::move(owner)) {}
   Runs(const Runs&) = delete;
   Runs& operator=(const Runs&) = delete;
-  ~Runs() { cell_.cancel(next_try_alone_); }
+  /// Tells the work that is under way to stop: nobody would take its result, or watch its timeout.
+  ~Runs();
 
   void add(std::uint32_t position, detail::StepRequest& request);
   bool contains(std::uint32_t position) const { return open_.contains(position); }
@@ -41,6 +42,10 @@ class Runs {
   void cancel_all();
   /// For an operator: no run waits for its next attempt.
   void retry_all();
+  /// The activation ends in order, so the attempts under way have not ended their node.
+  void on_stop();
+  /// The time until which the inbox has to be taken before a ready run may begin.
+  std::optional<WallTime> awaited_inbox() const;
 
   bool is_any_ready() const { return !ready_.empty(); }
   bool is_any_under_way() const { return !attempts_.empty(); }
@@ -59,6 +64,8 @@ class Runs {
 
   runtime::StepQueue& steps() const { return cell_.services().blocking_jobs().steps; }
   std::uint32_t most_unfinished() const;
+  std::optional<WallTime> inbox_awaited_by(std::uint32_t position) const;
+  void show_ignored_stop();
   void begin(std::uint32_t position, std::shared_ptr<void> alone);
   Task<> await_end(std::uint32_t position, detail::WaitPtr wait);
   void check_timeout(std::uint32_t position);

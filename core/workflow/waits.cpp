@@ -29,12 +29,20 @@ void Waits::on_created(std::uint32_t position, std::span<const std::uint32_t> me
   watch(position);
   if (step.arrival && step.arrival->signal != 0) unread_.insert(position);
   if (step.kind != StepKind::first_of) return;
+  if (const auto winner = decode<std::size_t>(step.value.bytes); winner && *winner < members.size())
+    winners_[position] = members[*winner];
   if (step.ended) return set_aside(members);
   races_[position].assign(members.begin(), members.end());
   for (const auto member : members) watch(member);
 }
 
 void Waits::on_awaited(std::uint32_t position) { watch(position); }
+
+/// A function may act on the index of the winner alone, so that reads its signal too.
+void Waits::on_read(std::uint32_t position) {
+  const auto race = winners_.extract(position);
+  unread_.erase(race ? race.mapped() : position);
+}
 
 void Waits::on_released(std::uint32_t position) {
   give_back_signal(position);
@@ -90,6 +98,7 @@ bool Waits::is_contested(std::uint32_t position) const {
 std::optional<Waits::Ending> Waits::ending_of(std::uint32_t member) const {
   const auto& step = journal_.steps.at(member);
   if (step.arrival) return Ending{step.arrival->at, step.arrival->signal};
+  if (step.ended && step.is_wait() && step.cancel) return Ending{WallTime::max()};  // all at once
   if (step.ended) return Ending{std::min(*step.ended, step.due.value_or(WallTime::max()))};
   if (const auto signal = step.kind == StepKind::receive ? signal_for(step) : std::nullopt)
     return Ending{(*signal)->second.arrived, (*signal)->first.second};
@@ -114,6 +123,7 @@ void Waits::decide(std::uint32_t race, WallTime inbox_taken_until) {
   for (const auto member : members)
     if (member != members[winner]) give_back_signal(member);
   races_.erase(race);
+  winners_[race] = members[winner];
   set_aside(members);
   recorder_.end_step(race, encode(winner));
 }

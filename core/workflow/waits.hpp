@@ -24,7 +24,7 @@ class Waits {
   // -- what the function does with a step of any kind
   void on_created(std::uint32_t position, std::span<const std::uint32_t> members);
   void on_awaited(std::uint32_t position);
-  void on_read(std::uint32_t position) { unread_.erase(position); }
+  void on_read(std::uint32_t position);
   void on_released(std::uint32_t position);
   void on_function_ended();
 
@@ -59,6 +59,7 @@ class Waits {
   std::set<std::uint32_t> receives_{};  ///< without those that have lost a race
   std::set<std::pair<WallTime, std::uint32_t>> deadlines_{};
   std::map<std::uint32_t, std::vector<std::uint32_t>> races_{};  ///< first_of, with its members
+  std::map<std::uint32_t, std::uint32_t> winners_{};             ///< of each first_of that has not been read
   std::set<std::uint32_t> unread_{};                             ///< receives that have a signal
 };
 

@@ -151,6 +151,7 @@ void WorkflowWorker::answer_waiters(const std::optional<Error>& instead) {
 }
 
 void WorkflowWorker::on_stop(StopReason /*reason*/) {
+  if (execution_) execution_->runs().on_stop();
   if (cell().durable()->has_ended_child())
     answer_waiters(detail::as_answer(
         Error::of("erased", "the workflow '" + ctx().id() + "' was stopped before its end")));
@@ -191,6 +192,11 @@ void WorkflowWorker::cancel(Delivery& delivery) {
       std::exchange(journal_.cancellation, Cancellation::requested) == Cancellation::delivered)
     ++journal_.earlier_cancels;
   if (is_pending) journal_.ended = recorder_->now();
+  // A called workflow may have seen the cancel before this one, so each is passed on.
+  std::vector<std::uint32_t> calls;
+  for (const auto& [position, step] : journal_.steps)
+    if (step.cancel && !step.ended) calls.push_back(position);
+  for (const auto call : calls) journal_.steps.update(call, [](StepRecord& step) { step.cancel.reset(); });
   detail::answer(delivery, Result<void>());
   advance();
 }

@@ -99,7 +99,7 @@ std::optional<WallTime> WorkflowWorker::awaited_inbox() const {
   if (journal_.status == WorkflowStatus::pending && !callers_.empty()) return result_asked_at_;
   if (!execution_ || execution_->obstacle() || execution_->awaits_recreation()) return std::nullopt;
   const auto deadline = execution_->next_deadline();
-  return deadline && *deadline <= recorder_->now() ? deadline : std::nullopt;
+  return deadline && *deadline <= recorder_->now() ? deadline : execution_->runs().awaited_inbox();
 }
 
 /// A signal, cancel or input that was stored in time may still wait there.

@@ -234,6 +234,7 @@ class Steps {
   using Kind = detail::StepKind;
 
   template <class Value>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved
   Step<Result<Value>> begin_run(std::string_view name, StepOptions options, detail::StepWork work) {
     return {log_,
             {.kind = Kind::run,

@@ -23,6 +23,7 @@ bool Inbox::begin_read() {
     return false;
   is_stale_ = was_edited_ = false;
   asked_at_ = saves_.now;
+  if (first_read_at_ == 0) first_read_at_ = asked_at_;
   return is_reading_ = true;
 }
 
@@ -85,6 +86,13 @@ void Inbox::take() {
   note_progress();
 }
 
+std::vector<store::TakenMessage> Inbox::take_for_save() {
+  in_last_save_ = taken_.empty() ? nullptr
+                                 : std::make_unique<std::pair<Attempt, std::size_t>>(std::move(first_taken_),
+                                                                                     taken_.size());
+  return std::exchange(taken_, {});
+}
+
 void Inbox::await(std::uint64_t time, std::function<void()> then) {
   awaited_ = time;
   on_taken_ = std::move(then);
@@ -145,6 +153,11 @@ bool Inbox::blame_taken(const std::string& why) {
   if (taken_.empty()) return false;
   count_failure(first_taken_, why, taken_.size() == 1);
   return true;
+}
+
+bool Inbox::blame_last_save(const std::string& why) {
+  if (in_last_save_) count_failure(in_last_save_->first, why, in_last_save_->second == 1);
+  return in_last_save_ != nullptr;
 }
 
 /// `is_certain`: this message has failed. Otherwise it may be innocent, so it is tried again at once, and

@@ -45,6 +45,8 @@ class Inbox {
   void suspect_first() { suspects_first_ = true; }
   /// Every message that was stored before this time, by this node's clock, has been taken.
   std::uint64_t taken_until() const { return taken_until_; }
+  /// When this activation has first asked for messages, by the same clock.
+  std::uint64_t first_read_at() const { return first_read_at_; }
   /// Calls `then` once when that has reached `time`, which has passed. It replaces an earlier request.
   void await(std::uint64_t time, std::function<void()> then);
   /// False: it needs none, or cannot have one now. Otherwise read_page() must follow.
@@ -76,6 +78,7 @@ class Inbox {
   /// The activation crashes. Each counts a failed attempt, and returns false if no such message is unsaved.
   bool blame_run(std::uint64_t run, const std::string& why);
   bool blame_taken(const std::string& why);
+  bool blame_last_save(const std::string& why);
 
   /// Of the message that is in its handler, or 0. Any thread.
   std::uint64_t open_number() const { return open_number_; }
@@ -86,7 +89,7 @@ class Inbox {
   bool is_postponing() const { return is_postponing_; }
   bool is_idle() const { return page_.empty() && !is_stale_ && !is_reading_ && !is_postponing_; }
   bool has_taken() const { return !taken_.empty(); }
-  std::vector<store::TakenMessage> take_for_save() { return std::exchange(taken_, {}); }
+  std::vector<store::TakenMessage> take_for_save();
 
   /// By tag: the errors of the reminders that pass through this inbox to become dead letters.
   std::map<std::string, std::string> reminder_errors{};
@@ -101,8 +104,9 @@ class Inbox {
   Saves& saves_;
   const Rules& rules_;
   std::list<store::Message> page_{};
-  std::vector<store::TakenMessage> taken_{};  ///< since the last save began
-  Attempt first_taken_{};                     ///< of these
+  std::vector<store::TakenMessage> taken_{};                         ///< since the last save began
+  Attempt first_taken_{};                                            ///< of these
+  std::unique_ptr<std::pair<Attempt, std::size_t>> in_last_save_{};  ///< the first, and how many
   Attempt last_begun_{};
   std::uint64_t last_run_ = 0;  ///< of that attempt
   // The page was read at `store_time_`, and by this node's clock between the other two.
@@ -110,6 +114,7 @@ class Inbox {
   std::uint64_t asked_at_ = 0;
   std::uint64_t answered_at_ = 0;
   bool page_was_last_ = false;
+  std::uint64_t first_read_at_ = 0;
   std::uint64_t taken_until_ = 0;
   std::uint64_t awaited_ = 0;
   std::function<void()> on_taken_{};

@@ -68,6 +68,16 @@ class Customer {
     return versions;
   }
 
+  /// Only the approval of an order that has failed without taking it is one.
+  void check_dead_letter(const live::Json& letter) {
+    INFO(letter.dump());
+    CHECK(letter.at("message") == "approve");
+    CHECK(letter.at("tag").get<std::string>().starts_with("ph.untaken-"));
+    const auto result =
+        client_.call<Receipt>(letter.at("to").get<std::string>(), ph::WorkflowResult{}, 60s).get();
+    CHECK((!result && result.error().answered));
+  }
+
   void audit(const std::filesystem::path& payments) {
     std::map<std::string, std::map<std::string, std::set<std::int64_t>>> charged;  // by order and key
     for (const auto& file : std::filesystem::directory_iterator(payments)) {
@@ -142,7 +152,8 @@ class Soak {
     customer_->stop();
     CHECK(customer_->await_ends() == std::set<std::uint32_t>{1, 2});
     REQUIRE(eventually([&] { return cluster_.query("a", {"messages"}) == live::Json::array(); }, 60s));
-    CHECK(cluster_.query("a", {"messages", "--dead"}) == live::Json::array());
+    for (const auto& letter : cluster_.query("a", {"messages", "--dead"}))
+      customer_->check_dead_letter(letter);
     customer_->audit(folder_ / "payments");
   }
 

@@ -78,6 +78,13 @@ struct Flows : ph::testing::Cluster {
     INFO(steps);
     return steps.find(part) != std::string::npos;
   }
+  /// A node that stores messages, and runs no workflow.
+  void add_front() {
+    add_node("front");
+    crash("front");
+    restart("front", ph::WorkerTypes());
+    REQUIRE(settle());
+  }
   void deploy(Function function, ph::WorkflowOptions options = {}) {
     crash("a");
     restart("a", types_with(std::move(function), options));

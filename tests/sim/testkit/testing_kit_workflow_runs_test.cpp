@@ -112,6 +112,34 @@ TEST_CASE("workflow runs: a cancel ends a cancellable one that waits, and undo s
   CHECK((ran.size() == 7 && ran.back() == "undo"));
 }
 
+TEST_CASE("workflow runs: a cancellable one does not begin after a cancel that was stored during an outage") {
+  int attempts = 0;
+  Flows flows([&](ph::Steps& steps) -> Text {
+    const auto pay = [&] { ++attempts, throw std::runtime_error("503"); };
+    co_return (co_await steps.run("pay", pay, {.cancellable = true})).error();
+  });
+  flows.add_front();
+  flows.begin("flow/1", 500ms);
+  flows.crash("a");
+  REQUIRE(flows.send("front", "flow/1", ph::CancelWorkflow{}));
+  flows.run_for(10s);
+  flows.restart("a");
+  CHECK((flows.result() == "cancelled" && attempts == 1));
+}
+
+TEST_CASE("workflow runs: attempts that a graceful stop cuts off do not count as deaths of the node") {
+  Log ran;
+  Flows flows(fan(1, ran), {}, false, "drain_timeout = 1s");
+  set_run_time(flows, "1min");
+  flows.begin();
+  for (int deploys = 0; deploys < 8; ++deploys) {
+    (void)flows.leave("a");
+    flows.restart("a");
+    flows.run_for(10s);
+  }
+  CHECK(flows.result() == "done");
+}
+
 TEST_CASE("workflow runs: a cancel ends those of a fan that have no thread yet") {
   int ran = 0;
   Flows flows([&](ph::Steps& steps) -> Text {

@@ -282,7 +282,7 @@ def _distance(value: Any, result: Any) -> int:
     """How many fields the record has more or fewer than were sent."""
     if not is_record(type(result)):
         return 0
-    fields = result._fields if isinstance(result, tuple) else dataclasses.fields(result)
+    fields = result if isinstance(result, tuple) else dataclasses.fields(result)
     return abs(len(fields) - len(_by_label(value) or value))
 
 
