@@ -318,7 +318,7 @@ Metrics Hub::Impl::metrics() const {
         {*cluster, of.stats(), of.meters(), of.worker_counters(), of.load(), of.commands_waiting(),
          of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt,
          of.workers()->figures().read(), gateway_ ? gateway_->load() : runtime::GatewayLoad(),
-         spans_ ? spans_->counts() : SpanCounts()});
+         spans_ ? spans_->counts() : SpanCounts(), thread_times_.read()});
   }
   metrics.node = of.id();
   metrics.hub_id = hub_id_;

@@ -16,6 +16,7 @@
 #include "core/runtime/hub_parts.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/runtime/operate/signals.hpp"
+#include "core/runtime/operate/thread_times.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/metrics.hpp"
 
@@ -118,6 +119,7 @@ class Hub::Impl final : public runtime::AdminHub {
   runtime::HookRunner hooks_;
   std::shared_ptr<SpanSink> spans_{};  // these two are set before the first node starts
   std::unique_ptr<runtime::Gateway> gateway_{};
+  mutable runtime::ThreadTimes thread_times_{};
   Mutex life_{};  // stop and promote, one at a time
   bool stop_done_ PH_GUARDED_BY(life_) = false;
   // All lives of this hub; a call that began on an earlier one may still be under way in it.

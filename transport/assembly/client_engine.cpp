@@ -6,6 +6,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/base/mutex.hpp"
+#include "core/base/thread_name.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/identity.hpp"
 
@@ -55,6 +56,7 @@ NodeId ClientEngine::node() const {
 }
 
 void ClientEngine::run() {
+  name_this_thread("ph-client");
   std::vector<ClientPoller::Event> events;
   for (turn(); !has_ended(); turn()) {
     events.clear();

@@ -9,6 +9,8 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
+
 namespace processhub::http {
 
 namespace {
@@ -75,6 +77,7 @@ std::uint16_t port_of(const UniqueFd& socket) {
 }
 
 void Listener::accept_all(const std::stop_token& stop, const Take& take) const {
+  name_this_thread("ph-accept");
   while (!stop.stop_requested()) {
     zmq_detail::SocketAddress peer;
     const int socket = ::accept4(socket_.get(), peer.data(), &peer.size, SOCK_CLOEXEC);

@@ -12,6 +12,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/base/mutex.hpp"
+#include "core/base/thread_name.hpp"
 #include "transport/otlp/collector.hpp"
 #include "transport/otlp/span_json.hpp"
 
@@ -69,6 +70,7 @@ class Exporter final : public SpanSink {
 
  private:
   void run() {
+    name_this_thread("ph-spans");
     for (auto batch = next_batch(); !batch.empty(); batch = next_batch())
       if (!send(batch)) return;
   }

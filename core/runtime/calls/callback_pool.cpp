@@ -3,6 +3,8 @@
 #include <exception>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
+
 namespace processhub::runtime {
 
 namespace {
@@ -40,6 +42,7 @@ bool CallbackPool::on_pool_thread() { return pool_of_this_thread != nullptr; }
 bool CallbackPool::on_own_thread() const { return pool_of_this_thread == this; }
 
 void CallbackPool::work() {
+  name_this_thread("ph-callbacks");
   pool_of_this_thread = this;
   UniqueLock lock(mutex_);
   for (;;) {

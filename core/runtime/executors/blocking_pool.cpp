@@ -3,6 +3,8 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
+
 namespace processhub::runtime {
 
 bool BlockingPool::post(std::function<void()> work, const std::shared_ptr<const void>& owner) {
@@ -22,6 +24,7 @@ bool BlockingPool::post(std::function<void()> work, const std::shared_ptr<const 
 }
 
 void BlockingPool::work() {
+  name_this_thread("ph-blocking");
   UniqueLock lock(mutex_);
   for (;;) {
     more_.wait(lock, [this]() PH_REQUIRES(mutex_) { return closed_ || !waiting_.empty(); });

@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "core/base/spin.hpp"
+#include "core/base/thread_name.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/hosts/os/linux_host_system.hpp"
 #include "core/worker/transitions.hpp"
@@ -157,6 +158,7 @@ void ThreadExecutor::spawn_pool_thread(std::uint32_t lane) {
 }
 
 void ThreadExecutor::run_pool_thread(std::uint32_t lane, ThreadRoster::Id thread) {
+  name_this_thread("ph-pool");
   auto& run_queue = pool_.run_queue(lane);
   const Runner runner{engine_->limits().turn_batch, &WorkerThread::current().pooled, lane, thread,
                       own_cpu_clock()};
@@ -190,6 +192,7 @@ bool ThreadExecutor::hand_to_own_thread(const CellPtr& cell, const Runner& runne
 }
 
 void ThreadExecutor::run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id thread) {
+  name_this_thread("ph-dedicated");
   const Runner runner{engine_->limits().turn_batch, nullptr, Runner::kNoLane, thread, own_cpu_clock()};
   while (DedicatedSignal::of(*cell)->wait())
     if (WorkerTurn(*engine_, cell, &runner).run() != TurnEnd::again) return;

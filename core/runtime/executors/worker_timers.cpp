@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
+
 namespace processhub::runtime {
 namespace {
 
@@ -58,6 +60,7 @@ void WorkerTimers::fire_all(std::uint64_t id) {
 }
 
 void WorkerTimers::run() {
+  name_this_thread("ph-timers");
   auto next_tick = Clock::now();
   for (;;) {
     const auto now = Clock::now();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/clock.hpp"
+#include "core/base/thread_name.hpp"
 
 namespace processhub::runtime {
 
@@ -109,6 +110,7 @@ bool HookRunner::on_hook_thread() { return this_is_a_hook_thread; }
 HookRunner::Counters HookRunner::counters() const { return {threw_.load(), slow_.load(), queue_.dropped()}; }
 
 void HookRunner::work() {
+  name_this_thread("ph-hooks");
   this_is_a_hook_thread = true;
   queue_.work(
       [this](const HookQueue::Item& item) { std::visit([&](const auto& event) { run(event); }, item); });

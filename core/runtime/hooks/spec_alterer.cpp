@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/clock.hpp"
+#include "core/base/thread_name.hpp"
 
 namespace processhub::runtime {
 
@@ -71,6 +72,7 @@ void SpecAlterer::stop() {
 }
 
 void SpecAlterer::work() {
+  name_this_thread("ph-alter-spec");
   UniqueLock lock(mutex_);
   for (;;) {
     more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !jobs_.empty(); });

@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
 #include "core/worker/worker_thread.hpp"
 
 namespace processhub::runtime {
@@ -16,6 +17,7 @@ void LoopThread::start() {
 }
 
 void LoopThread::run(LoopTenure& tenure, std::shared_ptr<LoopTenure> interrupted) {
+  name_this_thread("ph-loop");
   LoopTenure::current = &tenure;
   try {
     body_(std::move(interrupted));

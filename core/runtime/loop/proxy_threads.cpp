@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/clock.hpp"
+#include "core/base/thread_name.hpp"
 #include "core/worker/effects_left.hpp"
 #include "processhub/future.hpp"
 #include "processhub/trace.hpp"
@@ -62,6 +63,7 @@ void ProxyThreads::wake_dispatcher() {
 }
 
 void ProxyThreads::dispatch() {
+  name_this_thread("ph-proxy");
   for (auto seen = wakeups_.load(); !is_closed_.load(); seen = wakeups_.load()) {
     jobs_.take([this](std::function<void()>& job) { pool_->post(std::move(job), pool_); });
     processhub::detail::sleep_while(wakeups_, seen, SteadyTime::max());

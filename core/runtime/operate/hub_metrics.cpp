@@ -241,6 +241,13 @@ void add_executor(Builder& b, const MetricSources& from) {
             from.workers.slow_inline);
 }
 
+void add_threads(Builder& b, const MetricSources& from) {
+  b.begin(MetricKind::gauge, "threads", "Threads of the library in this process, by name");
+  for (const auto& [name, use] : from.threads) b.add("thread", name, std::uint64_t{use.threads});
+  b.begin(MetricKind::counter, "thread_cpu_seconds_total", "CPU time of these threads");
+  for (const auto& [name, use] : from.threads) b.add("thread", name, seconds(use.cpu));
+}
+
 /// By type, because the children that have a host of their own come and go.
 void add_hosts(Builder& b, const MetricSources& from) {
   std::map<std::string, std::uint64_t> largest;
@@ -378,6 +385,7 @@ Metrics make_metrics(const MetricSources& from) {
   add_drops(b, from);
   add_links(b, from);
   add_executor(b, from);
+  add_threads(b, from);
   add_hosts(b, from);
   add_messages(b, from);
   add_http(b, from);

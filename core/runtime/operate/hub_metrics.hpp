@@ -7,6 +7,7 @@
 
 #include "core/api/span.hpp"
 #include "core/runtime/operate/gateway.hpp"
+#include "core/runtime/operate/thread_times.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "core/store/store.hpp"
 #include "core/worker/figures/message_figures.hpp"
@@ -28,6 +29,7 @@ struct MetricSources {
   std::vector<MessageTotals> messages{};
   GatewayLoad gateway{};
   SpanCounts spans{};
+  ThreadUses threads{};
 };
 
 /// Without node and hub.

@@ -24,6 +24,7 @@
 #include "core/base/mutex.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
+#include "core/base/thread_name.hpp"
 #include "core/runtime/operate/signals.hpp"
 
 namespace processhub::runtime {
@@ -203,6 +204,7 @@ class Writer {
 
  private:
   void work() {
+    name_this_thread("ph-log");
     UniqueLock lock(mutex_);
     for (;;) {
       more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !lines_.empty(); });

@@ -4,6 +4,8 @@
 #include <exception>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
+
 namespace processhub::runtime {
 
 RegistryWriter::RegistryWriter(Write write, Report report)
@@ -35,6 +37,7 @@ std::string RegistryWriter::trouble() const {
 }
 
 void RegistryWriter::run() {
+  name_this_thread("ph-registry");
   for (bool is_open = true; is_open;) {
     std::vector<Queued> updates;
     is_open = wait_for_updates(updates);

@@ -64,6 +64,22 @@ TEST_CASE("doctor: a node that the others hear is behind a slow line, and did no
   CHECK(checks(of) == Names{"silent_node"});
 }
 
+TEST_CASE("doctor: it names a single thread that fills its core, and no busy pool") {
+  auto of = well();
+  const auto use = [&](const char* thread, int count, double seconds) {
+    const auto series = [&](double value) {
+      return Json{{"series", {{{"labels", {{"thread", thread}}}, {"value", value}}}}};
+    };
+    metric_of(of.now.nodes[0], "processhub_threads") = series(count);
+    metric_of(of.now.nodes[0], "processhub_thread_cpu_seconds_total") = series(seconds * of.seconds);
+    return checks(of);
+  };
+  CHECK(use("ph-pool", 2, 2).empty());
+  CHECK(use("ph-loop", 2, 1).empty());
+  CHECK(use("ph-store", 1, 0.95) == Names{"thread_saturated"});
+  CHECK(only(examine(of)).text.starts_with("the thread ph-store uses 95 %"));
+}
+
 TEST_CASE("doctor: the reason of a death is the one of this death") {
   auto of = well();
   of.now.nodes[1].error = "is down";

@@ -130,6 +130,21 @@ void check_losses(const NodeLook& node, const NodeLook& before, const Examinatio
              "the network drops packets, or a subscriber is too slow");
 }
 
+/// These threads limit a node, however many cores it has.
+void check_threads(const NodeLook& node, const NodeLook& before, const Examination& of, Findings& out) {
+  constexpr double kSaturated = 0.9;
+  for (const char* name : {"ph-loop", "ph-store", "ph-gateway", "ph-hooks", "ZMQbg/IO/0"}) {
+    const auto available = of.seconds * metric(node, "processhub_threads", "thread", name);
+    const auto used = growth(before, node, "processhub_thread_cpu_seconds_total", "thread", name);
+    if (available <= 0 || used < kSaturated * available) continue;
+    out.warn("thread_saturated", node.name,
+             std::string("the thread ") + name + " uses " + number(std::min(used / available, 1.0) * 100) +
+                 " % of a core, and limits this node",
+             "more cores do not help one node: add nodes, also on the same server; SQLite has one writer, so "
+             "its limit needs PostgreSQL");
+  }
+}
+
 /// Children that are not as they should be, as each node counts them for the whole cluster.
 struct Trouble {
   const char* field;
@@ -208,6 +223,7 @@ void check_messages(const NodeLook& node, const Examination& of, Findings& out) 
   if (const auto* before = earlier_look(of, node)) {
     check_backlog(node, *before, of, out);
     check_losses(node, *before, of, out);
+    check_threads(node, *before, of, out);
   }
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/thread_name.hpp"
 #include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/sockets/signals_blocked.hpp"
 
@@ -97,6 +98,7 @@ AllowList::News ZapHandler::take_news() {
 }
 
 void ZapHandler::run() {
+  name_this_thread("ph-zap");
   Parts request;
   std::uint64_t handshakes = 0;
   pass_on_news();

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/thread_name.hpp"
 #include "core/runtime/hosts/os/child_process.hpp"
 #include "core/runtime/hosts/os/host_command.hpp"
 #include "core/runtime/hosts/os/mapped_code_files.hpp"
@@ -61,7 +62,10 @@ class LinuxHostSystem final : public HostSystem {
     return std::make_unique<ChildProcess>(command, memory);
   }
   void start_thread(std::function<void()> body) override {
-    roster_.spawn([body = std::move(body)](ThreadRoster::Id) { body(); });
+    roster_.spawn([body = std::move(body)](ThreadRoster::Id) {
+      name_this_thread("ph-host");
+      body();
+    });
   }
   std::unique_ptr<HostPoller> make_poller() override { return std::make_unique<LinuxHostPoller>(); }
 

@@ -40,6 +40,19 @@ std::set<std::string> names_of(const Metrics& metrics) {
 
 }  // namespace
 
+TEST_CASE("metrics: the CPU time of each thread is counted under its name") {
+  const TemporaryDirectory folder;
+  auto options = config();
+  options.store = "sqlite:" + folder / "states.db";
+  const auto hub = start(options);
+  for (const auto* name : {"ph-loop", "ph-store", "ph-pool"})
+    CHECK(eventually([&] {
+      const auto metrics = hub.metrics();
+      return metrics.value("processhub_threads", {{"thread", name}}) >= 1 &&
+             metrics.value("processhub_thread_cpu_seconds_total", {{"thread", name}}) > 0;
+    }));
+}
+
 TEST_CASE("metrics: every metric of the alerts and the dashboard exists") {
   const TemporaryDirectory folder;
   auto options = config();
