@@ -136,7 +136,10 @@ std::optional<Response> Access::admit(Exchange& exchange) {
   const auto peer = exchange.connection.peer();
   const LockGuard lock(mutex_);
   if (!refused) refused = authenticate(exchange, peer);
-  if (rate_ != 0 && !rates_[exchange.who ? "[" + exchange.who->key_scope() : peer].take(rate_, boot_now()))
+  // A user may take half of what the others leave, and a token seven eighths, unless it is the only one.
+  if (const auto& who = exchange.who)
+    exchange.holder = {"[" + who->key_scope(), !who->user.empty() ? 1U : tokens_.size() > 1 ? 7U : 0U};
+  if (rate_ != 0 && !rates_[exchange.who ? exchange.holder.name : peer].take(rate_, boot_now()))
     refused = problem(429, {ErrorCode::overloaded,
                             "more than " + std::to_string(rate_) + " requests a second (gateway_rate)"});
   if (refused)

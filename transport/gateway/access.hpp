@@ -39,7 +39,7 @@ class Access {
  public:
   Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log);
 
-  /// Sets the exchange's `who` and `origin`.
+  /// Sets the exchange's `who`, `holder` and `origin`.
   std::optional<Response> admit(Exchange& exchange);
   /// Why this principal may not make the request.
   using Check = std::function<std::optional<Error>(const Principal&)>;

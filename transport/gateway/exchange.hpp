@@ -15,6 +15,7 @@
 
 #include "core/api/rights.hpp"
 #include "core/base/mutex.hpp"
+#include "transport/gateway/connection_shares.hpp"
 #include "transport/http/daemon.hpp"
 
 namespace processhub::gateway {
@@ -53,7 +54,8 @@ class Exchange : public http::Incoming {
   const std::string_view path = target.path();
   PrincipalPtr who{};              ///< null: it has shown no valid token
   std::uint32_t token_serial = 0;  ///< of the token of `who`
-  std::string origin{};            ///< of a web page that may read the response
+  ConnectionShares::Holder holder{};
+  std::string origin{};  ///< of a web page that may read the response
 
   // -- any thread
   /// Once.

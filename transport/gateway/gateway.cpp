@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "core/api/system_messages.hpp"
+#include "core/base/thread_name.hpp"
 #include "core/config/forms/values.hpp"
 #include "transport/gateway/access.hpp"
 #include "transport/gateway/http_server.hpp"
@@ -153,6 +154,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   }
 
   void tick(const std::stop_token& stop) {
+    name_this_thread("ph-streams");
     constexpr unsigned kTicksOfHeartbeat = 5;
     std::mutex mutex;
     std::unique_lock lock(mutex);

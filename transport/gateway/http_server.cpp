@@ -4,6 +4,7 @@
 #include <array>
 
 #include "core/base/clock.hpp"
+#include "core/base/thread_name.hpp"
 #include "transport/gateway/problems.hpp"
 
 namespace processhub::gateway {
@@ -27,6 +28,7 @@ HttpServer::HttpServer(Options options, UniqueFd socket, RequestHandler& handler
               options.certificate != nullptr ? options.certificate->settings() : http::Daemon::Tls()) {}
 
 void HttpServer::on_open(http::Connection connection) {
+  name_this_thread("ph-gateway");
   if (options_.certificate != nullptr) options_.certificate->apply_to(connection);
   strangers_.enter(connection.socket());
   --arriving_;
@@ -36,7 +38,7 @@ void HttpServer::on_open(http::Connection connection) {
 }
 
 void HttpServer::on_close(int socket) {
-  if (admitted_.erase(socket) == 0) strangers_.leave(socket);
+  if (!admitted_.take_back(socket)) strangers_.leave(socket);
   count_down(connections_);
   const LockGuard lock(suspended_->mutex);
   suspended_->abandoned.erase(socket);
@@ -54,9 +56,23 @@ bool HttpServer::admit(const http::IncomingPtr& request) {
     queue(exchange, *refused);
     return false;
   }
-  const int socket = request->connection.socket();
-  if (request->method != "OPTIONS" && admitted_.insert(socket).second) strangers_.leave(socket);
   return true;
+}
+
+std::optional<Response> HttpServer::count_connection(const Exchange& exchange) {
+  const int socket = exchange.connection.socket();
+  const bool is_stranger = !admitted_.contains(socket);
+  if (admitted_.give(socket, exchange.holder)) {
+    if (is_stranger) strangers_.leave(socket);
+    return std::nullopt;
+  }
+  concerns_.raise({.check = "gateway_share",
+                   .text = "the gateway has refused a request of " + exchange.who->str() +
+                           ", who has a full share of its connections",
+                   .advice = "look for streams that are never closed, or raise gateway_connections"},
+                  boot_now());
+  return problem(429,
+                 {ErrorCode::overloaded, "this caller has too many open connections (gateway_connections)"});
 }
 
 bool HttpServer::serve(const http::IncomingPtr& request) {
@@ -137,7 +153,7 @@ std::optional<Response> HttpServer::refusal(Exchange& exchange) {
   if (is_refusing_) return problem({ErrorCode::stopped, "this node is stopping"});
   if (exchange.has_zero_byte) return problem({ErrorCode::invalid, http::kZeroByteRefusal});
   if (exchange.is_too_large) return too_large(options_.largest_body);
-  return std::nullopt;
+  return exchange.method == "OPTIONS" ? std::nullopt : count_connection(exchange);
 }
 
 bool HttpServer::queue(const ExchangePtr& exchange, const Response& response) {

@@ -6,7 +6,6 @@
 #include <condition_variable>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "core/runtime/operate/gateway.hpp"
@@ -64,6 +63,7 @@ class HttpServer final : private http::Service {
   bool find_room();
   void take(int socket, const zmq_detail::SocketAddress& peer);
   std::optional<Response> refusal(Exchange& exchange);
+  std::optional<Response> count_connection(const Exchange& exchange);
   bool respond_or_suspend(const ExchangePtr& exchange);
   bool queue(const ExchangePtr& exchange, const Response& response);
   void wait_for_zero(const std::atomic<std::size_t>& count, Deadline until);
@@ -75,8 +75,8 @@ class HttpServer final : private http::Service {
   const std::shared_ptr<Suspended> suspended_ = std::make_shared<Suspended>();
   /// The connections that have not had a request accepted yet. They make room for new ones.
   http::WaitingRoom strangers_;
-  std::set<int> admitted_{};              ///< the sockets of all other connections; the server's thread only
-  std::atomic<std::size_t> arriving_{0};  ///< accepted connections that are not yet among the strangers
+  ConnectionShares admitted_{options_.most_connections};  ///< all other connections
+  std::atomic<std::size_t> arriving_{0};       ///< accepted connections that are not yet among the strangers
   std::atomic<std::size_t> evictions_due_{0};  ///< of strangers, as soon as those connections have arrived
   std::atomic<std::size_t> connections_{0};
   std::atomic<std::size_t> requests_{0};

@@ -24,7 +24,7 @@ bool list_same_nodes(const TopicPosition& a, const TopicPosition& b) {
 void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
   UniqueLock lock(mutex_);
   // Before the subscription, so that its first event has a current id.
-  if (!ask_position())
+  if (!ask_position(false))
     return exchange->respond(
         problem({ErrorCode::overloaded, "the node cannot accept a subscription at the moment"}));
   auto found = feeds_.find(pattern);
@@ -35,6 +35,7 @@ void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
     found = feeds_.emplace(pattern, Feed{*begun}).first;
   }
   const auto stream = found->second.streams.emplace_back(std::make_shared<EventStream>(exchange));
+  new_streams_.emplace_back(pattern, stream);
   const auto in_place = found->second.subscription.in_place;
   lock.unlock();
   in_place.then([this, pattern, stream](const Result<void>&) {
@@ -49,7 +50,7 @@ void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
 
 // -- ids
 
-bool TopicFeeds::ask_position() {
+bool TopicFeeds::ask_position(bool for_all) {
   if (for_positions_ == 0) {
     const auto begun = hub_.begin_subscribe("ph.position", [this](const TopicMessage& answer) {
       if (answer.topic.empty()) on_position(answer);
@@ -58,6 +59,7 @@ bool TopicFeeds::ask_position() {
     for_positions_ = begun->id;
   }
   asked_ = since_1970<std::chrono::microseconds>();
+  if (for_all) asked_for_all_ = asked_;
   return hub_.node().ingress().tell(protocol::event::AskTopicPosition{for_positions_, asked_}).ok();
 }
 
@@ -69,15 +71,23 @@ void TopicFeeds::on_position(const TopicMessage& answer) {
   const bool has_other_nodes = !list_same_nodes(position, position_.position);
   answered_ = answer.number;
   position_ = {answered_ / 1'000, std::move(position)};
-  for (const auto& [pattern, feed] : feeds_) {
-    const auto dropped = hub_.hooks().take_dropped(feed.subscription.id);
-    for (const auto& stream : feed.streams) {
-      stream->add_missed(dropped);
-      if (has_other_nodes || dropped != 0 || stream->needs_id)
-        stream->write_id(stream->reader.id_beside(position_).value_or(position_).str());
-    }
-  }
+  const bool is_for_all = asked_for_all_ != 0 && answered_ >= asked_for_all_;
+  if (is_for_all) asked_for_all_ = 0;
+  if (is_for_all || has_other_nodes)
+    for (const auto& [pattern, feed] : feeds_) write_ids(feed, feed.streams, has_other_nodes);
+  for (const auto& [pattern, stream] : std::exchange(new_streams_, {}))
+    if (const auto feed = feeds_.find(pattern); feed != feeds_.end())
+      write_ids(feed->second, {&stream, 1}, false);
   position_came_.notify_all();
+}
+
+void TopicFeeds::write_ids(const Feed& feed, std::span<const StreamPtr> streams, bool is_forced) {
+  const auto dropped = hub_.hooks().take_dropped(feed.subscription.id);
+  for (const auto& stream : dropped != 0 ? feed.streams : streams) {
+    stream->add_missed(dropped);
+    if (is_forced || dropped != 0 || stream->needs_id)
+      stream->write_id(stream->reader.id_beside(position_).value_or(position_).str());
+  }
 }
 
 // -- events
@@ -142,7 +152,7 @@ void TopicFeeds::tick(bool with_heartbeats) {
     if (streams.empty()) hub_.unsubscribe(feed->second.subscription.id);
     feed = streams.empty() ? feeds_.erase(feed) : std::next(feed);
   }
-  if (!feeds_.empty()) ask_position();
+  if (!feeds_.empty()) ask_position(true);
   lock.unlock();
   for (const auto& [pattern, stream] : behind) catch_up(pattern, stream);
 }
@@ -163,7 +173,7 @@ void TopicFeeds::end_all(std::chrono::milliseconds patience) {
   UniqueLock lock(mutex_);
   for (const auto& [pattern, feed] : feeds_)
     for (const auto& stream : feed.streams) stream->needs_id = true;
-  if (!feeds_.empty() && patience.count() > 0 && ask_position())
+  if (!feeds_.empty() && patience.count() > 0 && ask_position(true))
     for (const auto asked = asked_; answered_ < asked;)
       if (position_came_.wait_until(lock, until) == std::cv_status::timeout) break;
   for (const auto& [pattern, feed] : std::exchange(feeds_, {})) {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -41,8 +42,10 @@ class TopicFeeds {
   };
 
   /// False: the node has ended, or is overloaded.
-  bool ask_position() PH_REQUIRES(mutex_);
+  bool ask_position(bool for_all) PH_REQUIRES(mutex_);
   void on_position(const TopicMessage& answer);
+  /// To `streams` of this feed that need one, or with `is_forced` to each.
+  void write_ids(const Feed& feed, std::span<const StreamPtr> streams, bool is_forced) PH_REQUIRES(mutex_);
   void on_publication(const std::string& pattern, const TopicMessage& publication);
   /// Asks for the next page of its replay, if it is ready for that.
   void catch_up(const std::string& pattern, const StreamPtr& stream);
@@ -58,6 +61,9 @@ class TopicFeeds {
   /// When the last position was asked for, and the last one that has come; in µs since 1970.
   std::uint64_t asked_ PH_GUARDED_BY(mutex_) = 0;
   std::uint64_t answered_ PH_GUARDED_BY(mutex_) = 0;
+  /// The last position that was asked for all streams. One that a new stream asks for visits no others.
+  std::uint64_t asked_for_all_ PH_GUARDED_BY(mutex_) = 0;
+  std::vector<std::pair<std::string, StreamPtr>> new_streams_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::gateway

@@ -64,6 +64,19 @@ TEST_CASE("users: each reaches only its own entities, messages, topics and rows"
   REQUIRE(site.reaches("processhub_gateway_streams", 1));
 }
 
+TEST_CASE("users: each gets half of the connections that the others leave") {
+  const Port site([](HubConfig& c) { c.gateway_connections = 16; }, kWeb + std::string("rights = call\n"));
+  std::deque<Exchange> streams;
+  for (const auto& [user, share] : {std::pair("X-User: ada", 8), {"X-User: bob", 4}}) {
+    const Headers headers{"Authorization: Bearer web-0123456789abcdef", user};
+    for (int i = 0; i < share; ++i) streams.emplace_back(site.number, "GET /v1/topics/news", headers);
+    REQUIRE(site.reaches("processhub_gateway_streams", static_cast<double>(streams.size())));
+    CHECK(status_of(site.ask("POST /v1/call/c/get", {}, headers)) == 429);
+  }
+  const Headers of_eve{"Authorization: Bearer web-0123456789abcdef", "X-User: eve"};
+  CHECK(status_of(site.ask("POST /v1/call/c/get", {}, of_eve)) == 200);
+}
+
 TEST_CASE("users: a handler sees them, and their idempotency keys are their own") {
   const Site site("rights = call\n");
   for (const auto* user : {"ada", "bob", "ada"})
