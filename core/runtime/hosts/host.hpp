@@ -76,6 +76,8 @@ class Host final : private HostSession::Owner {
     const LockGuard lock(mutex_);
     return info_.running == child;
   }
+  /// The same for any child, which may have been stopped since.
+  bool is_held() const { return !is_held_by({}); }
   /// 0: it has no process.
   int pid() const {
     const LockGuard lock(mutex_);

@@ -11,12 +11,15 @@ namespace processhub::runtime {
 
 namespace {
 
-/// Null if there is none.
+/// Null if there is none. A host that one handler holds up comes last.
 template <class Wanted>
 std::shared_ptr<Host> least_used(const std::vector<std::shared_ptr<Host>>& hosts, Wanted wanted) {
   std::shared_ptr<Host> best;
+  std::pair<bool, std::uint32_t> least;
   for (const auto& host : hosts)
-    if (wanted(host->state()) && (!best || host->seats < best->seats)) best = host;
+    if (const std::pair use(host->is_held(), host->seats.load());
+        wanted(host->state()) && (!best || use < least))
+      best = host, least = use;
   return best;
 }
 
@@ -118,7 +121,7 @@ Result<HostPool::HostPtr> HostPool::choose_shared(const WorkerCell& cell, std::u
   const auto hosts = shared_hosts(type.type);
   auto best = least_used(hosts, is_timely);
   if (!best) best = least_used(hosts, [](Host::State) { return true; });
-  if (best && (best->seats == 0 || hosts.size() >= most)) return best;
+  if (best && ((best->seats == 0 && !best->is_held()) || hosts.size() >= most)) return best;
   std::uint32_t number = 0;
   while (hosts_.contains({type.type, {}, number})) ++number;
   auto added = add({type.type, {}, number}, best ? HostPurpose::further : HostPurpose::needed, cell.engine(),

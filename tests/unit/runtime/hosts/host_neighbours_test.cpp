@@ -163,6 +163,20 @@ TEST_CASE("host neighbours: hosts_per_type spreads the workers, which then run a
   gate.release();
 }
 
+TEST_CASE("host neighbours: no new worker is put into a host that a stopped one still holds") {
+  HostedHub node([](HubConfig& c) { c.hosts_per_type = "neighbour=2"; });
+  for (const auto* id : {"stuck", "other"})
+    node.start({.id = id, .type = "neighbour", .shutdown_timeout = 2s});
+  Gate gate(node);
+  REQUIRE(node.hub->cast("stuck", gate.message()));
+  gate.await_worker();
+  REQUIRE(node.hub->stop_child("stuck").get());
+  for (const auto* id : {"new", "newer"}) {
+    node.start({.id = id, .type = "neighbour"});
+    CHECK(node.ask(id, Pid{}) == node.ask("other", Pid{}));
+  }
+}
+
 TEST_CASE("host neighbours: a constructor has host_load_deadline instead of handler_deadline") {
   HostedHub node([](HubConfig& c) {
     c.handler_deadline = 500ms;
