@@ -27,23 +27,32 @@ void ActivationLimits::list(std::vector<Concern>& out) const {
                  "call, cannot be evicted"});
 }
 
-Result<bool> ActivationLimits::admit(const std::string& id, std::size_t active, std::size_t starting) {
+Result<bool> ActivationLimits::admit(const std::string& id, bool is_cast, std::size_t active,
+                                     std::size_t starting) {
   const auto& config = ctx_.config;
   if (ctx_.now - second_began_ >= std::chrono::seconds(1)) {
     second_began_ = ctx_.now;
     in_this_second_ = 0;
   }
-  if (in_this_second_ >= config.activation_rate)
+  // Waiting casts would take the whole rate at the beginning of each second.
+  if (in_this_second_ >= config.activation_rate - (is_cast ? config.activation_rate / 4 : 0)) {
+    if (is_cast && lets_wait(id)) return false;
     return refusal(" activates too many entities a second", "activation_rate", config.activation_rate);
+  }
   if (active < config.max_active_entities && !has_too_many_bytes()) return ++in_this_second_, true;
-  if (evictable_.size() + starting != 0 && makes_room_for(id)) return false;
+  if (evictable_.size() + starting != 0 && makes_room_for(id, is_cast)) return false;
   if (has_too_many_bytes())
     return refusal(" has too much state in active entities", "max_active_bytes", config.max_active_bytes);
   return refusal(" has too many active entities", "max_active_entities", config.max_active_entities);
 }
 
-/// While all entities are busy it refuses at once, but keeps trying.
-bool ActivationLimits::makes_room_for(const std::string& id) {
+bool ActivationLimits::lets_wait(const std::string& id) {
+  if (waiting_.size() < kMostWaitingForRoom && waiting_ids_.insert(id).second) waiting_.push_back(id);
+  return waiting_ids_.contains(id);
+}
+
+/// While all entities are busy it refuses a call at once, but keeps trying.
+bool ActivationLimits::makes_room_for(const std::string& id, bool is_cast) {
   if (waiting_ids_.contains(id)) return true;
   if (waiting_.size() >= kMostWaitingForRoom) return false;
   if (fruitless_since_ == kNever || (due_ == kNever && ctx_.now - last_eviction_ > kEvictionTakes / 2))
@@ -51,10 +60,7 @@ bool ActivationLimits::makes_room_for(const std::string& id) {
   const bool all_are_busy = ctx_.now - fruitless_since_ >= kEvictionTakes;
   ++wanted_;
   due_ = std::min(due_, all_are_busy ? last_eviction_ + kEvictAgain : ctx_.now);
-  if (all_are_busy) return false;
-  waiting_.push_back(id);
-  waiting_ids_.insert(id);
-  return true;
+  return (is_cast || !all_are_busy) && lets_wait(id);
 }
 
 void ActivationLimits::on(const event::EntityResized& resized) {

@@ -20,8 +20,9 @@ class ActivationLimits {
  public:
   explicit ActivationLimits(Context& context) : ctx_(context) {}
 
-  /// False: room is being made, and the activation must be tried again.
-  Result<bool> admit(const std::string& id, std::size_t active, std::size_t starting);
+  /// False: room is being made, and the activation must be tried again. A cast waits where a call is refused,
+  /// because nobody would retry it.
+  Result<bool> admit(const std::string& id, bool is_cast, std::size_t active, std::size_t starting);
   void on_durable_running(std::uint64_t serial) {
     evictable_.emplace(serial, 0);
     fruitless_since_ = kNever;
@@ -39,7 +40,8 @@ class ActivationLimits {
   bool has_too_many_bytes() const {
     return ctx_.config.max_active_bytes != 0 && bytes_ >= ctx_.config.max_active_bytes;
   }
-  bool makes_room_for(const std::string& id);
+  bool makes_room_for(const std::string& id, bool is_cast);
+  bool lets_wait(const std::string& id);
   Error refusal(const char* what, const char* option, std::uint64_t limit);
 
   Context& ctx_;

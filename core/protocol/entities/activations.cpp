@@ -110,7 +110,8 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   if (patience <= Duration(0)) return {ErrorCode::timeout, "entity '" + id + "' was not activated in time"};
   if (type.spec.kind->durable)
     if (auto admitted = ctx_.admit_to_store(store::Work::activation, patience); !admitted) return admitted;
-  const auto fits = limits_.admit(id, active_.size(), starting_.size());
+  const bool is_cast = cause.token == 0 && cause.kind() != MessageKind::doorbell;
+  const auto fits = limits_.admit(id, is_cast, active_.size(), starting_.size());
   if (!fits) return fits.error();
   if (!*fits) return retry_later(id), Result<void>();
 
