@@ -38,8 +38,16 @@ struct Identity {
   /// As Store::admit(); none: all work is admitted.
   std::function<Result<void>(store::Work, Duration)> store_admits{};
   ViewTypes views{};
+  std::map<std::string, Duration, std::less<>> workflow_keeps{};  ///< WorkflowOptions::keep, by type
   /// The content of `registry_file`; null: there is none. The core empties it when it starts.
   std::shared_ptr<RegistryUpdate> registry{};
+
+  void set_views_and_workflows(const WorkerTypes& all) {
+    views = view_types_of(all);
+    for (const auto& name : all.names())
+      if (const auto type = all.find(name); type->workflow_version != 0)
+        workflow_keeps[name] = in_range(type->workflow_keep);
+  }
 };
 
 }  // namespace processhub::protocol

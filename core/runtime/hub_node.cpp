@@ -147,7 +147,7 @@ protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
   identity.types = protocol::offers_of(*shared_.types, identity.entities, identity.store);
   identity.make_strategies = shared_.parts.make_strategies;
   identity.notes = storage_.notes_at_start;
-  identity.views = view_types_of(*shared_.types);
+  identity.set_views_and_workflows(*shared_.types);
   identity.registry = storage_.registry.content;
   if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());
   return identity;

@@ -54,6 +54,7 @@ class Backend {
   virtual ~Backend() = default;
   /// All of the batch or nothing; the answers in its order. An error: it may have been done or not.
   /// `refused`: the store is there, and the cause may lie in one request or in the size of the batch.
+  /// `invalid`: the same, but the cause is a value, so a retry would fail too.
   virtual Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) = 0;
   /// True: a server works on the batch from now on, which stays as it is and is carried out next.
   virtual bool send_ahead(const std::vector<Request>& /*batch*/) { return false; }

@@ -41,7 +41,7 @@ class ChildTables {
   /// now.
   virtual bool save_at_bookmark(const Save& /*save*/) { return false; }
   /// Deletes the tombstones that were written by then, and are not kept. Returns how many.
-  virtual std::uint64_t purge_tombstones(std::uint64_t erased_by) = 0;
+  virtual std::uint64_t purge_tombstones(std::uint64_t erased_by, std::uint32_t most) = 0;
   virtual void keep_tombstone(const Uid& uid) = 0;
   /// The tombstone of this uid, or of a later uid of its origin, has been purged.
   virtual bool is_purged(const Uid& uid) = 0;

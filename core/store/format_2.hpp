@@ -146,6 +146,8 @@ struct Changes {
   std::uint64_t drops_delayed_below = 0;
   std::vector<Key> keys{};             ///< format 3: of calls, each name once
   std::shared_ptr<const View> view{};  ///< format 3; null: it is unchanged
+  bool releases = false;     ///< a Release follows in the same transaction, so a retry is `outdated`
+  bool has_effects = false;  ///< outside the store, so it waits for an operator instead of being Rejected
 };
 
 /// A save as a transaction. `conflict`: the row lacks the previous revision, or a taken message is gone.
@@ -284,17 +286,22 @@ struct FindDue {
   };
 };
 
+inline constexpr std::uint32_t kSmallestPurge = 500;
+inline constexpr std::uint32_t kLargestPurge = 10'000;
+
 /// Deletes a slice of what has expired.
 struct Purge {
   std::uint64_t tombstone_age = kRetention;
   std::uint64_t age = kRetention;  ///< of the rest
+  /// Of each slice but the first: the nodes that use the store. The queue sets `rows` to keep up with them.
+  std::uint32_t writers = 0;
+  std::uint32_t rows = kSmallestPurge;  ///< of each table, except for entries
   struct Answer {
     Outcome outcome = Outcome::done;
     std::uint64_t tombstones = 0;
     bool more = false;
   };
 };
-inline constexpr std::uint32_t kPurgeSlice = 1'000;
 
 /// This tombstone is never purged: it keeps a static child stopped.
 struct KeepTombstone {

@@ -15,7 +15,6 @@ inline constexpr const char* kNeedsFormat3 = "the store needs format 3; run `hub
 /// The error of the dead letter that a save makes of such a message: its sender gets no answer.
 inline constexpr const char* kSentWithReusedKey =
     "key_reused: its idempotency key was used for another message";
-inline constexpr std::uint32_t kPurgedKeys = 10'000;  ///< in one slice
 
 /// The message may be due before a poll has seen it.
 inline bool has_short_delay(const Message& message) {
@@ -45,13 +44,19 @@ struct MarkStrays {
   };
 };
 
+inline std::uint32_t hash_of_key(std::string_view caller, std::string_view key) {
+  return static_cast<std::uint32_t>(hash64(key) ^ (caller.empty() ? 0 : hash64(caller) >> 1U));
+}
+
 /// The answer's `keys` are those among these keys of calls that the receiver has, in this order.
 struct ReadKeys {
   std::string id{};
   std::vector<KeyName> names{};
+  std::uint32_t lists_below = 0;  ///< a receiver with fewer keys of calls gets the hashes of all
   struct Answer {
     Outcome outcome = Outcome::done;
     std::vector<KeyRow> keys{};
+    std::optional<std::vector<std::uint32_t>> hashes{};  ///< in the order of callers and keys
   };
 };
 
@@ -74,6 +79,20 @@ struct Expire {
     std::uint64_t cleared = 0;
     std::string next{};  ///< `after` of the next range; empty at the end
   };
+};
+
+/// Clears those of these workflows that are dormant, have no message, and were last saved `keep` ago with a
+/// view that says that they have ended.
+struct EraseEnded {
+  std::vector<std::string> ids{};
+  std::uint64_t keep = 0;
+  /// Both lists keep the order. A workflow that can be cleared within kSoon is in neither.
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<std::string> erased{};
+    std::vector<std::string> others{};
+  };
+  static constexpr std::uint64_t kSoon = 2 * kWakeAhead;
 };
 
 // -- reads for snapshots and queries

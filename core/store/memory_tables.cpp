@@ -186,10 +186,10 @@ void MemoryTables::add_send(const Send& send, std::uint64_t now) {
   sends_[{send.caller, send.number}] = {send.settled, now};
 }
 
-std::vector<std::uint64_t> MemoryTables::purge_sends(std::uint64_t added_by) {
+std::vector<std::uint64_t> MemoryTables::purge_sends(std::uint64_t added_by, std::uint32_t most) {
   std::vector<std::uint64_t> numbers;
   std::erase_if(sends_, [&](const auto& send) {
-    if (send.second.added > added_by || numbers.size() == kPurgeSlice) return false;
+    if (send.second.added > added_by || numbers.size() == most) return false;
     numbers.push_back(send.first.second);
     return true;
   });
@@ -256,13 +256,26 @@ std::vector<KeyRow> MemoryTables::keys(const KeyRow& after, PageLimit& page) {
   return found;
 }
 
-std::uint64_t MemoryTables::purge_keys(std::uint64_t now) {
+std::vector<std::uint32_t> MemoryTables::key_hashes(const std::string& receiver, std::uint32_t most) {
+  std::vector<std::uint32_t> hashes;
+  const auto of_calls = key_of(receiver, 0);
+  for (auto at = keys_.lower_bound({of_calls, {}});
+       at != keys_.end() && at->first.first == of_calls && hashes.size() < most; ++at)
+    hashes.push_back(hash_of_key(at->first.second.caller, at->first.second.key));
+  return hashes;
+}
+
+std::uint64_t MemoryTables::purge_keys(std::uint64_t now, std::uint32_t most) {
   std::uint64_t count = 0;
-  return std::erase_if(keys_,
-                       [&](const auto& one) { return one.second.expires <= now && count++ < kPurgedKeys; });
+  return std::erase_if(keys_, [&](const auto& one) { return one.second.expires <= now && count++ < most; });
 }
 
 // -- views
+
+std::string MemoryTables::view_status(const std::string& id) {
+  const auto status = views_.contains(id) ? Json::parse(views_.at(id).json).value("status", Json()) : Json();
+  return status.is_string() ? status.get<std::string>() : std::string();
+}
 
 std::vector<View> MemoryTables::views(const ListViews& list, PageLimit& page) {
   std::map<MessageKey, const View*> sorted;

@@ -53,7 +53,7 @@ class MemoryTables : public Tables {
   std::uint64_t settled_of(std::uint64_t caller) override;
   bool has_send(const Send& send) override { return sends_.contains({send.caller, send.number}); }
   void add_send(const Send& send, std::uint64_t now) override;
-  std::vector<std::uint64_t> purge_sends(std::uint64_t added_by) override;
+  std::vector<std::uint64_t> purge_sends(std::uint64_t added_by, std::uint32_t most) override;
 
   std::uint64_t entry_set_of(const std::string& owner, bool of_entity) override;
   std::optional<EntrySet> next_entry_set(std::uint64_t from) override;
@@ -67,11 +67,13 @@ class MemoryTables : public Tables {
   std::optional<KeyRow> key(const std::string& receiver, bool of_send, const KeyName& name) override;
   void put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) override;
   std::vector<KeyRow> keys(const KeyRow& after, PageLimit& page) override;
-  std::uint64_t purge_keys(std::uint64_t now) override;
+  std::vector<std::uint32_t> key_hashes(const std::string& receiver, std::uint32_t most) override;
+  std::uint64_t purge_keys(std::uint64_t now, std::uint32_t most) override;
 
   std::uint64_t view_shape(const std::string& id) override {
     return views_.contains(id) ? views_.at(id).shape : 0;
   }
+  std::string view_status(const std::string& id) override;
   void put_view(const View& view, std::uint64_t /*revision*/) override { views_[view.id] = view; }
   void erase_view(const std::string& id) override { views_.erase(id); }
   std::vector<View> views(const ListViews& list, PageLimit& page) override;

@@ -18,6 +18,7 @@ enum class Outcome : std::uint8_t {
   full,
   locked,      ///< see Locked
   overloaded,  ///< from the queue: the store has not seen the request, whose patience has run out
+  rejected,    ///< see Rejected
 };
 
 struct Row {

@@ -89,12 +89,12 @@ bool Referee::is_purged(const Uid& uid) {
 }
 
 /// The last change stays, because SQLite goes on counting from it.
-std::uint64_t Referee::purge_tombstones(std::uint64_t erased_by) {
+std::uint64_t Referee::purge_tombstones(std::uint64_t erased_by, std::uint32_t most) {
   std::uint64_t count = 0;
   std::erase_if(changes_, [&](const auto& change) {
     const auto uid = change.second;
     const auto& row = rows_.at(uid);
-    if (row.saved == 0 || row.saved > erased_by || change.first == last_change_ || count == kPurgeSlice)
+    if (row.saved == 0 || row.saved > erased_by || change.first == last_change_ || count == most)
       return false;
     PH_CHECK(row.erased);
     ++count;

@@ -181,7 +181,7 @@ using Request =
                  Commit, Activate, Release, KeepLease, ReadInbox, ReadEntries, Send, Postpone, FindReceivers,
                  FindDue, Purge, KeepTombstone, ListEntities, ListMessages, ListEntries, Resolve, Import,
                  Upgrade, ReadRevision, DeliverDue, MarkStrays, ReadKeys, Expire, ListKeys, ListViews,
-                 FindViews, FindOutdated, Query>;
+                 FindViews, FindOutdated, EraseEnded, Query>;
 
 /// A store of format 1 answers it with `conflict`.
 inline bool needs_format_2(const Request& request) {
@@ -215,24 +215,31 @@ struct Locked {
   std::string why = "it waits for a lock";
 };
 
+/// From the queue, for a Commit or a Send: the database will never take these values, and has stored nothing.
+struct Rejected {
+  static constexpr Outcome outcome = Outcome::rejected;
+  std::string why{};
+};
+
 /// The answer to any request, on its way through a backend and the queue.
 using Answer =
-    OneOf<Status, Verdict, Locked, Claim::Answer, Look::Answer, Read::Answer, Edit::Answer, ReadNotes::Answer,
-          PutNote::Answer, Activate::Answer, ReadRevision::Answer, Release::Answer, KeepLease::Answer,
-          ReadInbox::Answer, ReadEntries::Answer, Send::Answer, FindReceivers::Answer, FindDue::Answer,
-          Purge::Answer, ListEntities::Answer, ListEntries::Answer, Resolve::Answer, Upgrade::Answer,
-          Import::Answer, DeliverDue::Answer, MarkStrays::Answer, ReadKeys::Answer, Expire::Answer,
-          ListKeys::Answer, ListViews::Answer, FindOutdated::Answer, Query::Answer>;
+    OneOf<Status, Verdict, Locked, Rejected, Claim::Answer, Look::Answer, Read::Answer, Edit::Answer,
+          ReadNotes::Answer, PutNote::Answer, Activate::Answer, ReadRevision::Answer, Release::Answer,
+          KeepLease::Answer, ReadInbox::Answer, ReadEntries::Answer, Send::Answer, FindReceivers::Answer,
+          FindDue::Answer, Purge::Answer, ListEntities::Answer, ListEntries::Answer, Resolve::Answer,
+          Upgrade::Answer, Import::Answer, DeliverDue::Answer, MarkStrays::Answer, ReadKeys::Answer,
+          Expire::Answer, ListKeys::Answer, ListViews::Answer, FindOutdated::Answer, EraseEnded::Answer,
+          Query::Answer>;
 template <class R>
 using AnswerTo = typename R::Answer;
 
 inline Outcome outcome_of(const Answer& answer) {
   return visit([](const auto& one) { return one.outcome; }, answer);
 }
-/// The answer with the type of its request. A mere Status is converted in place.
+/// The answer with the type of its request. A mere outcome is converted in place.
 template <class R>
 AnswerTo<R>& answer_to(Answer& answer) {
-  if (!holds_alternative<AnswerTo<R>>(answer)) answer = AnswerTo<R>{get<Status>(answer).outcome};
+  if (!holds_alternative<AnswerTo<R>>(answer)) answer = AnswerTo<R>{outcome_of(answer)};
   return get<AnswerTo<R>>(answer);
 }
 template <class R>
@@ -285,7 +292,7 @@ class Store {
   using Then = std::function<void(Answer)>;
   virtual ~Store() = default;
   /// Any thread. `then` is called once, on a thread of the store, or never. Requests about one child are
-  /// carried out in order.
+  /// carried out in order, except for ReadKeys.
   virtual void ask_any(Request request, Then then) = 0;
   template <class R, class F>
   void ask(R request, F then) {

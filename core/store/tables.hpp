@@ -88,7 +88,7 @@ class Tables : public ChildTables {
   /// A null record leaves the stored one.
   virtual void put_entity(const EntityRow& row) = 0;
   virtual void erase_entity(const std::string& id) = 0;
-  /// Deletes the record, and writes `empty_since` and `newest_call`.
+  /// Deletes the record and `due`, and writes `empty_since` and `newest_call`.
   virtual void clear_entity(const EntityRow& row) = 0;
   /// Those with a state, from this id on.
   virtual std::vector<EntityRow> entities(const std::string& from, const ListEntities& list,
@@ -130,7 +130,7 @@ class Tables : public ChildTables {
   /// Also forgets the caller's numbers below `send.settled`.
   virtual void add_send(const Send& send, std::uint64_t now) = 0;
   /// A slice of those that were added by then. Returns their numbers.
-  virtual std::vector<std::uint64_t> purge_sends(std::uint64_t added_by) = 0;
+  virtual std::vector<std::uint64_t> purge_sends(std::uint64_t added_by, std::uint32_t most) = 0;
 
   /// 0: none.
   virtual std::uint64_t entry_set_of(const std::string& owner, bool of_entity) = 0;
@@ -148,11 +148,15 @@ class Tables : public ChildTables {
   virtual std::optional<KeyRow> key(const std::string& receiver, bool of_send, const KeyName& name) = 0;
   virtual void put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) = 0;
   virtual std::vector<KeyRow> keys(const KeyRow& after, PageLimit& page) = 0;
-  /// Up to kPurgedKeys of those that have expired by then. Returns how many.
-  virtual std::uint64_t purge_keys(std::uint64_t now) = 0;
+  /// As ReadKeys::Answer::hashes, of the first keys.
+  virtual std::vector<std::uint32_t> key_hashes(const std::string& receiver, std::uint32_t most) = 0;
+  /// Those that have expired by then. Returns how many.
+  virtual std::uint64_t purge_keys(std::uint64_t now, std::uint32_t most) = 0;
 
   /// 0: it has no row.
   virtual std::uint64_t view_shape(const std::string& id) = 0;
+  /// The text in the field `status`; empty: there is none.
+  virtual std::string view_status(const std::string& id) = 0;
   virtual void put_view(const View& view, std::uint64_t revision) = 0;
   virtual void erase_view(const std::string& id) = 0;
   virtual std::vector<View> views(const ListViews& list, PageLimit& page) = 0;

@@ -104,6 +104,12 @@ ReadRevision::Answer Transactions::on(const ReadRevision& read) {
 // -- saves
 
 Commit::Answer Transactions::on(const Commit& commit) {
+  const auto answer = save(commit);
+  if (commit.changes->releases) on(Release{commit.by});
+  return answer;
+}
+
+Commit::Answer Transactions::save(const Commit& commit) {
   const auto& [by, revision, changes] = commit;
   auto entity = by.is_entity() && passes_fence(by) ? held_row(by) : std::nullopt;
   const auto child = by.is_entity() ? std::nullopt : tables_.child_head(by.uid);
@@ -361,17 +367,17 @@ void Transactions::forget_calls(std::uint64_t up_to) {
 
 Purge::Answer Transactions::on(const Purge& purge) {
   Purge::Answer answer;
-  answer.tombstones = tables_.purge_tombstones(ago(purge.tombstone_age));
-  const auto entities = tables_.empty_entities(ago(purge.age), kPurgeSlice);
+  answer.tombstones = tables_.purge_tombstones(ago(purge.tombstone_age), purge.rows);
+  const auto entities = tables_.empty_entities(ago(purge.age), purge.rows);
   for (const auto& row : entities) {
     forget_calls(row.newest_call);
     tables_.erase_entity(row.id);
   }
-  const auto sends = tables_.purge_sends(ago(purge.age));
+  const auto sends = tables_.purge_sends(ago(purge.age), purge.rows);
   for (const auto number : sends) forget_calls(number);
-  answer.more = tables_.purge_entries() || answer.tombstones == kPurgeSlice ||
-                entities.size() == kPurgeSlice || sends.size() == kPurgeSlice;
-  if (has_format_3() && tables_.purge_keys(now_) == kPurgedKeys) answer.more = true;
+  answer.more = tables_.purge_entries() || answer.tombstones == purge.rows || entities.size() == purge.rows ||
+                sends.size() == purge.rows;
+  if (has_format_3() && tables_.purge_keys(now_, purge.rows) == purge.rows) answer.more = true;
   return answer;
 }
 

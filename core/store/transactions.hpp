@@ -43,8 +43,11 @@ class Transactions {
   FindViews::Answer on(const FindViews& find) { return page_of_views(find); }
   FindOutdated::Answer on(const FindOutdated& find);
   Expire::Answer on(const Expire& expire);
+  EraseEnded::Answer on(const EraseEnded& erase);
 
  private:
+  Commit::Answer save(const Commit& commit);
+  void clear(EntityRow& row);
   KeyUse check_key(const Message& message);
   void send_with_commit(Message message);
   void write_keys_and_view(const Commit& commit);

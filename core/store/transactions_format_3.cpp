@@ -9,6 +9,9 @@ ReadKeys::Answer Transactions::on(const ReadKeys& read) {
   ReadKeys::Answer answer;
   for (const auto& name : read.names)
     if (auto row = tables_.key(read.id, false, name)) answer.keys.push_back(std::move(*row));
+  if (read.lists_below == 0) return answer;
+  if (auto all = tables_.key_hashes(read.id, read.lists_below); all.size() < read.lists_below)
+    answer.hashes = std::move(all);
   return answer;
 }
 
@@ -72,17 +75,40 @@ bool Transactions::is_awaited(const EntityRow& row) {
 
 /// The row stays until it is purged, so that a late retry of a call does not begin a new entity. Release 0.2
 /// did not write the number of the newest call, which is about the time of that call.
+void Transactions::clear(EntityRow& row) {
+  row.empty_since = now_;
+  row.due = 0;
+  if (row.newest_call == 0) row.newest_call = node_now_ - std::min(node_now_, now_ - row.saved);
+  tables_.clear_entity(row);
+  tables_.drop_entry_set(row.id, true);
+  tables_.erase_view(row.id);
+  --tables_.counter(Counter::entities);
+}
+
 Expire::Answer Transactions::on(const Expire& expire) {
   Expire::Answer answer;
   for (auto& row : examine(expire.range, answer.next)) {
     if (row.saved > ago(expire.age) || is_awaited(row)) continue;
-    row.empty_since = now_;
-    if (row.newest_call == 0) row.newest_call = node_now_ - std::min(node_now_, now_ - row.saved);
-    tables_.clear_entity(row);
-    tables_.drop_entry_set(row.id, true);
-    tables_.erase_view(row.id);
-    --tables_.counter(Counter::entities);
+    clear(row);
     ++answer.cleared;
+  }
+  return answer;
+}
+
+EraseEnded::Answer Transactions::on(const EraseEnded& erase) {
+  if (!has_format_3()) return {};
+  EraseEnded::Answer answer;
+  for (const auto& id : erase.ids) {
+    const auto status = tables_.view_status(id);
+    const bool has_ended = status == "completed" || status == "failed" || status == "cancelled";
+    auto row = has_ended ? tables_.entity(id, false) : std::nullopt;
+    if (!row || row->lease != 0 || row->empty_since != 0 || tables_.inbox_has(id, 1, false) ||
+        row->saved + erase.keep > now_ + EraseEnded::kSoon) {
+      answer.others.push_back(id);
+    } else if (row->saved + erase.keep <= now_) {
+      clear(*row);
+      answer.erased.push_back(id);
+    }
   }
   return answer;
 }

@@ -47,6 +47,7 @@ WorkerClass detail::workflow_class(std::string type, WorkflowDefinition definiti
                    .find("workflow");
   made.type = std::move(type);
   made.workflow_version = shared->options.version;
+  made.workflow_keep = shared->options.keep;
   made.incomplete_types = shared->incomplete_types;
   made.may_defer_moves = nullptr;
   made.handlers = {

@@ -71,6 +71,8 @@ void write_fields(AnswerWriter& write, const auto& a) {
   if constexpr (requires { a.receiver; }) write(a.receiver);
   if constexpr (requires { a.living_child; }) write(a.living_child);
   if constexpr (requires { a.cleared; }) write(a.cleared, a.next);
+  if constexpr (requires { a.others; }) write(a.erased, '|', a.others);
+  if constexpr (requires { a.hashes; }) a.hashes ? write(*a.hashes) : write("no list");
   if constexpr (requires { a.examined; }) write(a.examined, a.next);
 }
 

@@ -50,11 +50,11 @@ class TransactionHistory {
     } else if (what < 94) {
       for_some(node, [&](const std::string& id) { return send(id); });
     } else if (what < 98) {
-      for_some(node, [&](const std::string& id) { return ReadKeys{id, samples_.names()}; });
+      for_some(node, [&](const std::string& id) { return ReadKeys{id, samples_.names(), below(5)}; });
     } else if (what < 108) {
       query(node, below(2) == 0 ? kIds.at(below(kIds.size())) : std::string());
     } else if (what < 113) {
-      expire(node);
+      below(2) == 0 ? expire(node) : erase_ended(node);
     } else {
       play(node, {rare(node, kIds.at(below(kIds.size())))});
     }
@@ -210,6 +210,26 @@ class TransactionHistory {
     play(node, {Expire{{below(2) == 0 ? "e" : "x", {}, 1 + below(20)}}});
   }
 
+  /// As expire(), for a workflow.
+  void erase_ended(Node& node) {
+    static const std::vector<std::string> kStatuses{"running", "blocked", "completed", "failed", "cancelled"};
+    const auto id = "w/" + std::to_string(counter_);
+    const auto reason = below(8);
+    play(node, {claim_or_activate(node, id)});
+    Changes changes{
+        .record = bytes("journal"), .next_reminder = 1, .newest_call = 1, .entries = {{1, "k", "v"}}};
+    const auto view = R"({"status":")" + kStatuses.at(below(kStatuses.size())) + "\"}";
+    if (reason != 0) changes.view = std::make_shared<const View>(View{id, "w", 1, view});
+    if (reason == 1 || reason == 2) changes.sent = {{id, 0, id, "name", {}, reason == 1 ? kRetention : 0}};
+    changes.releases = reason != 3;
+    const auto by = node.held.at(id).by;
+    play(node, {Commit{by, 1, std::make_shared<const Changes>(std::move(changes))}});
+    play(node, {EraseEnded{{"w/none", id}, reason == 4 ? kRetention : reason == 5 ? EraseEnded::kSoon : 0}});
+    play(node, {FindViews{"w", {}, id, {}, 1}, Look{kLastNumber, node.id, true}});
+    play(node, {claim_or_activate(node, id)});
+    play(node, {ReadEntries{node.held.at(id).by}});
+  }
+
   Request claim_or_activate(Node& node, const std::string& id) {
     ++counter_;
     auto& by = node.held[id].by;
@@ -336,6 +356,7 @@ class TransactionHistory {
     if constexpr (std::is_same_v<R, Send>) note(answer.outcome == Outcome::taken, "reused key");
     if constexpr (std::is_same_v<R, ReadKeys>) note(!answer.keys.empty(), "known key");
     if constexpr (std::is_same_v<R, Expire>) note(answer.cleared != 0, "expiry");
+    if constexpr (std::is_same_v<R, EraseEnded>) note(!answer.erased.empty(), "erased workflow");
     if constexpr (std::is_same_v<R, FindViews>) note(!answer.views.empty(), "found view");
     if constexpr (std::is_same_v<R, FindOutdated>) note(!answer.views.empty(), "outdated view");
     if constexpr (requires { answer.messages; })

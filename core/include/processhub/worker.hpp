@@ -48,6 +48,7 @@ struct WorkerClass {
   void (*restore)(Worker&, std::string_view) = nullptr;
   ViewEntry view{};
   std::uint32_t workflow_version = 0;  ///< 0: it is no workflow
+  std::chrono::milliseconds workflow_keep{};
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };

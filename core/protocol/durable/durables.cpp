@@ -389,6 +389,7 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
     case store::Outcome::full:
     case store::Outcome::locked:
     case store::Outcome::overloaded:
+    case store::Outcome::rejected:
       return;
   }
 }

@@ -30,8 +30,8 @@ void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
     hub.durables.on(request, answer);
   } else if constexpr (IsOneOf<R, store::KeepLease, store::ReadRevision>) {
     hub.activations.on(request, answer);
-  } else if constexpr (IsOneOf<R, store::FindReceivers, store::FindDue, store::MarkStrays,
-                               store::DeliverDue>) {
+  } else if constexpr (IsOneOf<R, store::FindReceivers, store::FindDue, store::MarkStrays, store::DeliverDue,
+                               store::EraseEnded>) {
     hub.store_poll.on(request, answer);
   } else if constexpr (IsOneOf<R, store::Expire>) {
     hub.store_poll.expiry().on(request, answer);

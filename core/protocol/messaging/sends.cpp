@@ -70,6 +70,8 @@ Sends::Flushes Sends::on_stored(const store::Send& send, const store::Send::Answ
                                               std::to_string(send.inbox_limit) + ")"};
   if (outcome == store::Outcome::overloaded)
     result = error_after_retry(open.number, store_overload("it would not have stored the message in time"));
+  if (outcome == store::Outcome::rejected)
+    result = Error{ErrorCode::invalid, "the database rejects this message; zmq-monitor doctor says why"};
   if (outcome == store::Outcome::unknown)
     result = Error{ErrorCode::unknown,
                    "the message may have been stored: the store has forgotten sends that came later. If this "

@@ -1,5 +1,7 @@
 #include "core/protocol/messaging/store_poll.hpp"
 
+#include <algorithm>
+#include <map>
 #include <string_view>
 #include <utility>
 
@@ -48,7 +50,8 @@ void StorePoll::on_counted(const store::Totals& totals, std::uint32_t format) {
 }
 
 void StorePoll::on_purged(const store::Purge::Answer& answer) {
-  if (answer.more) return ctx_.emit(effect::AskStore{store::Purge{}});
+  const auto writers = static_cast<std::uint32_t>(std::max<std::size_t>(durables_.alive().size(), 1));
+  if (answer.more) return ctx_.emit(effect::AskStore{store::Purge{.writers = writers}});
   next_purge_ = ctx_.now + kPurgeEvery;
 }
 
@@ -138,8 +141,25 @@ void StorePoll::on(const store::DeliverDue& deliver, const store::DeliverDue::An
   delayed_.on(deliver, answer);
 }
 
+void StorePoll::on(const store::EraseEnded&, const store::EraseEnded::Answer& answer) {
+  for (const auto& id : answer.erased)
+    ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::keep_passed), id);
+  for (const auto& id : answer.others) calls_.ring(id);
+}
+
+/// The last reminder of a workflow only erases it, which needs no activation.
 void StorePoll::on(const store::FindDue&, const store::FindDue::Answer& answer) {
-  for (const auto& id : answer.ids) calls_.ring(id);
+  std::map<Duration, std::vector<std::string>> by_keep;
+  for (const auto& id : answer.ids) {
+    const auto type = ctx_.identity.workflow_keeps.find(entity_type_in(id));
+    if (type == ctx_.identity.workflow_keeps.end() || durables_.format() < 3 ||
+        registry_.winner(id) != nullptr)
+      calls_.ring(id);
+    else
+      by_keep[type->second].push_back(id);
+  }
+  for (auto& [keep, ids] : by_keep)
+    ctx_.emit(effect::AskStore{store::EraseEnded{std::move(ids), static_cast<std::uint64_t>(keep.count())}});
   reminders_ = {};
   if (!answer.more) return;
   reminders_.next.after_due = answer.last_due;

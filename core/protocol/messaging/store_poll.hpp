@@ -26,6 +26,7 @@ class StorePoll {
       : ctx_(context),
         registry_(registry),
         placement_(placement),
+        durables_(durables),
         activations_(activations),
         calls_(calls),
         expiry_(context, membership, placement.facts().partitions(), durables),
@@ -38,6 +39,7 @@ class StorePoll {
   void on(const store::FindDue& find, const store::FindDue::Answer& answer);
   void on(const store::MarkStrays& mark, const store::MarkStrays::Answer& answer);
   void on(const store::DeliverDue& deliver, const store::DeliverDue::Answer& answer);
+  void on(const store::EraseEnded& erase, const store::EraseEnded::Answer& answer);
   void on_purged(const store::Purge::Answer& answer);
   const std::optional<store::Totals>& totals() const { return totals_; }
   DelayedMessages& delayed() { return delayed_; }
@@ -81,6 +83,7 @@ class StorePoll {
   Context& ctx_;
   Registry& registry_;
   const Placement& placement_;
+  const Durables& durables_;
   const Activations& activations_;
   CallRouter& calls_;
   std::optional<store::Totals> totals_{};

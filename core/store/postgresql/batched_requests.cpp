@@ -1,6 +1,7 @@
 #include "core/store/postgresql/batched_requests.hpp"
 
 #include <algorithm>
+#include <list>
 #include <tuple>
 #include <unordered_map>
 #include <utility>
@@ -43,6 +44,11 @@ SELECT n, (SELECT processhub_now()), page.* FROM unnest($1::text[], $2::bigint[]
     CASE WHEN sum(octet_length(body)) OVER (ORDER BY number ROWS UNBOUNDED PRECEDING) - octet_length(body) < $4::bigint
       THEN body END, delay, sent, attempts, retry_at, error, reply_to
   FROM processhub_messages WHERE part = of_part AND receiver = id ORDER BY number LIMIT $3::bigint + 1) page)sql";
+
+constexpr const char* kListKeys = R"sql(
+SELECT n, k.* FROM unnest($1::bigint[], $2::text[], $3::bigint[]) WITH ORDINALITY t (of_part, id, most, n), LATERAL (
+  SELECT caller, key FROM processhub_keys WHERE part = of_part AND receiver = id AND kind = 0
+  ORDER BY caller, key LIMIT most) k)sql";
 
 constexpr const char* kPostpone = R"sql(
 WITH t AS (SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[], $5::bigint[], $6::bigint[], $7::text[],
@@ -149,7 +155,12 @@ class Round {
   }
 
  private:
-  bool fits(const Commit& commit) { return shares_fence(commit.by) && follows(commit.by.id, 1); }
+  bool fits(const Commit& commit) {
+    if (!shares_fence(commit.by) || !follows(commit.by.id, 1)) return false;
+    if (!commit.changes->releases) return true;
+    std::get<Placed<Release>>(kinds_).emplace_back(&implied_.emplace_back(Release{commit.by}), nullptr);
+    return follows(commit.by.id, 3);
+  }
   bool fits(const Postpone& postpone) { return follows(postpone.id, 2); }
   bool fits(const Release& release) { return shares_fence(release.by) && follows(release.by.id, 3); }
   bool fits(const Activate& activate) { return shares_fence(activate.by) && follows(activate.by.id, 4); }
@@ -216,7 +227,7 @@ class Round {
     if (format_ >= 3) discarded.move_to(values);
     const bool needs_all = format_ >= 3 && add_keys_and_views(commits, values);
     const auto sql = call_of_function(needs_all ? "processhub_commit_all" : "processhub_commit", values);
-    db_.queue(sql, values, [commits = std::move(commits)](const Rows& refused) {
+    db_.queue_prepared(sql, values, [commits = std::move(commits)](const Rows& refused) {
       for (int row = 0; row < refused.count(); ++row) {
         auto& answer = *commits.at(refused.number(row, 0) - 1).second;
         answer.outcome = static_cast<Outcome>(refused.number(row, 1));
@@ -237,17 +248,19 @@ class Round {
 
   void queue(Placed<Release> releases) {
     const auto values = fenced_rows(releases);
-    db_.queue("SELECT processhub_release($1, $2, $3, $4, $5, $6, $7)", values,
-              [releases = std::move(releases)](const Rows& said) {
-                for (int row = 0; const auto& [request, answer] : releases)
-                  answer->has_messages = said.text(row++, 0) == "t";
-              });
+    db_.queue_prepared("SELECT processhub_release($1, $2, $3, $4, $5, $6, $7)", values,
+                       [releases = std::move(releases)](const Rows& said) {
+                         for (int row = 0; row < said.count(); ++row)
+                           if (auto* answer = releases.at(row).second)
+                             answer->has_messages = said.text(row, 0) == "t";
+                       });
   }
 
   void queue(Placed<Activate> activations) {
     const auto values = fenced_rows(activations);
-    db_.queue("SELECT * FROM processhub_activate($1, $2, $3, $4, $5, $6, $7)", values,
-              [activations = std::move(activations)](const Rows& said) { on_activated(activations, said); });
+    db_.queue_prepared(
+        "SELECT * FROM processhub_activate($1, $2, $3, $4, $5, $6, $7)", values,
+        [activations = std::move(activations)](const Rows& said) { on_activated(activations, said); });
   }
 
   static void on_activated(const Placed<Activate>& activations, const Rows& said) {
@@ -292,7 +305,7 @@ class Round {
       sql = call_of_function("processhub_send_all", values);
     }
     db_.await_standby();
-    db_.queue(sql, values, [sends = std::move(sends)](const Rows& said) {
+    db_.queue_prepared(sql, values, [sends = std::move(sends)](const Rows& said) {
       constexpr std::uint64_t kRepeated = 100;
       for (int row = 0; const auto& [request, answer] : sends) {
         const auto verdict = said.number(row++, 0);
@@ -302,8 +315,25 @@ class Round {
     });
   }
 
+  void queue_lists(Placed<ReadKeys> reads) {
+    std::erase_if(reads, [](const auto& read) { return read.first->lists_below == 0; });
+    if (reads.empty()) return;
+    BinaryRows rows{kNumber, kText, kNumber};
+    for (const auto& [read, answer] : reads) rows.add(partition_of(read->id), read->id, read->lists_below);
+    db_.plan_by_keys();
+    db_.queue(kListKeys, binary_values(rows), [reads = std::move(reads)](const Rows& said) {
+      for (const auto& [read, answer] : reads) answer->hashes.emplace();
+      for (int row = 0; row < said.count(); ++row)
+        reads.at(said.number(row, 0) - 1)
+            .second->hashes->push_back(hash_of_key(said.text(row, 1), *said.bytes(row, 2)));
+      for (const auto& [read, answer] : reads)
+        if (answer->hashes->size() == read->lists_below) answer->hashes.reset();
+    });
+  }
+
   void queue(const Placed<ReadKeys>& reads) {
     if (format_ < 3) return;
+    queue_lists(reads);
     BinaryRows rows{kNumber, kText, kText, kBytes};
     std::vector<std::tuple<const ReadKeys*, const KeyName*, ReadKeys::Answer*>> asked;
     for (const auto& [read, answer] : reads)
@@ -311,13 +341,13 @@ class Round {
         rows.add(partition_of(read->id), read->id, name.caller, name.key);
         asked.emplace_back(read, &name, answer);
       }
-    db_.queue("SELECT * FROM processhub_read_keys($1, $2, $3, $4)", binary_values(rows),
-              [asked = std::move(asked)](const Rows& said) {
-                for (int row = 0; row < said.count(); ++row) {
-                  const auto& [read, name, answer] = asked.at(said.number(row, 0) - 1);
-                  answer->keys.push_back(key_in(said, row, 1, read->id, *name));
-                }
-              });
+    db_.queue_prepared("SELECT * FROM processhub_read_keys($1, $2, $3, $4)", binary_values(rows),
+                       [asked = std::move(asked)](const Rows& said) {
+                         for (int row = 0; row < said.count(); ++row) {
+                           const auto& [read, name, answer] = asked.at(said.number(row, 0) - 1);
+                           answer->keys.push_back(key_in(said, row, 1, read->id, *name));
+                         }
+                       });
   }
 
   void queue(Placed<ReadInbox> reads) {
@@ -328,17 +358,19 @@ class Round {
                          : std::string("SELECT at, (SELECT processhub_now()), ") + kMessageColumns +
                                ", '' FROM (SELECT at, (message).* FROM processhub_inboxes($1, $2, $3, $4)) m";
     if (format_ >= 3) db_.plan_by_keys();
-    db_.queue(sql, binary_values(rows, kInboxPage, kPageBytes), [reads = std::move(reads)](const Rows& said) {
-      std::vector<PageLimit> pages(reads.size(), PageLimit(kInboxPage));
-      for (int row = 0; row < said.count(); ++row) {
-        const auto at = said.number(row, 0) - 1;
-        auto message = message_in(said, row, 2);
-        auto& answer = *reads.at(at).second;
-        if (pages[at].takes(message.body.size())) answer.messages.push_back(std::move(message));
-        answer.more = pages[at].more();
-        answer.now = said.number(row, 1);
-      }
-    });
+    db_.queue_prepared(sql, binary_values(rows, kInboxPage, kPageBytes),
+                       [reads = std::move(reads)](const Rows& said) {
+                         std::vector<PageLimit> pages(reads.size(), PageLimit(kInboxPage));
+                         for (int row = 0; row < said.count(); ++row) {
+                           const auto at = said.number(row, 0) - 1;
+                           auto message = message_in(said, row, 2);
+                           auto& answer = *reads.at(at).second;
+                           if (pages[at].takes(message.body.size()))
+                             answer.messages.push_back(std::move(message));
+                           answer.more = pages[at].more();
+                           answer.now = said.number(row, 1);
+                         }
+                       });
   }
 
   void queue(Placed<ReadEntries> reads) {
@@ -384,6 +416,7 @@ class Round {
   std::uint64_t batch_ = 0;
   std::unordered_map<std::string_view, int> stages_{};  ///< by id: the latest that it has a request in
   BatchedKinds::Lists kinds_{};
+  std::list<Release> implied_{};  ///< by commits; they have no answer
 };
 
 }  // namespace

@@ -31,18 +31,22 @@ WHERE ($1 = 'always' OR txid_current_if_assigned() IS NULL) AND current_setting(
 
 /// Tells servers apart that a proxy offers at one address.
 constexpr const char* kServerStart =
-    "SELECT extract(epoch FROM pg_postmaster_start_time()), pg_is_in_recovery()";
+    "SELECT extract(epoch FROM pg_postmaster_start_time()), pg_is_in_recovery(), pg_backend_pid()";
 
-/// By its SQLSTATE. All other errors concern the server or the session, such as a full disk or a lost
-/// connection.
+bool is_among(std::string_view state, std::initializer_list<std::string_view> classes) {
+  return std::ranges::any_of(classes, [&](std::string_view known) { return state.starts_with(known); });
+}
+
+/// By its SQLSTATE: a data exception, a constraint, a check option, or a limit of the program.
+bool lies_in_value(std::string_view state) { return is_among(state, {"22", "23", "44", "54"}); }
+
+/// These may pass, or an operator may remove their cause. All other errors concern the server or the session,
+/// such as a full disk or a lost connection.
 bool may_lie_in_statement(std::string_view state) {
-  constexpr std::array<std::string_view, 16> kClasses{
-      "09", "27",    "2F",    "38",    "39", "P0",  // a trigger or a function
-      "22", "23",    "44",    "42501",              // a value, an encoding, a constraint, a policy
-      "40", "55000",                                // a deadlock; a table without a replica identity
-      "54", "53200", "57014",                       // a limit, memory, statement_timeout
-      "XX"};                                        // a damaged row, or a value of a gigabyte
-  return std::ranges::any_of(kClasses, [&](std::string_view known) { return state.starts_with(known); });
+  return is_among(state, {"09", "27", "2F", "38", "39", "P0",  // a trigger or a function
+                          "42501", "55000",                    // a policy; a table without a replica identity
+                          "40", "53200", "57014",              // a deadlock, memory, statement_timeout
+                          "XX"});                              // a damaged row, or a value of a gigabyte
 }
 
 /// A commit whose wait for the standby is cancelled reports success, with a warning.
@@ -72,8 +76,10 @@ bool is_busy(PGconn* db) {
   return libpq().PQisBusy(db) != 0 && libpq().PQconsumeInput(db) != 0 && libpq().PQisBusy(db) != 0;
 }
 
-bool stays_silent(const PGconn* db) {
-  pollfd ready{libpq().PQsocket(db), POLLIN, 0};
+/// It also sends what the socket has not taken yet.
+bool stays_silent(PGconn* db) {
+  const bool has_output = libpq().PQflush(db) == 1;
+  pollfd ready{libpq().PQsocket(db), static_cast<short>(has_output ? POLLIN | POLLOUT : POLLIN), 0};
   return poll(&ready, 1, kPollMs) == 0;
 }
 
@@ -93,6 +99,9 @@ void Connection::fail(const Rows& error) const {
   while (!why.empty() && why.back() == ' ') why.pop_back();
   if (!is_open()) throw ServerAway(why);
   if (error.state() == kUndefinedFunction) throw UnknownFunction(why);
+  // The stop before a wraparound of transaction ids has the SQLSTATE of a value that is too long.
+  if (error.error_field(PG_DIAG_SOURCE_FUNCTION).starts_with("GetNew")) throw std::runtime_error(why);
+  if (lies_in_value(error.state())) throw InvalidValue(why);
   if (may_lie_in_statement(error.state())) throw StatementRefused(why);
   throw std::runtime_error(why);
 }
@@ -129,7 +138,12 @@ void Connection::connect() {
   if (!is_open()) fail();
   libpq().PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
   libpq().PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
-  server_ = ask(kServerStart).text(0, 0);
+  // A blocking send to a server that hangs would never return.
+  if (libpq().PQsetnonblocking(db_.get(), 1) != 0) fail();
+  const auto server = ask(kServerStart);
+  server_ = server.text(0, 0);
+  // A pooler makes up the process id that it announces.
+  has_own_session_ = std::cmp_equal(server.number(0, 2), libpq().PQbackendPID(db_.get()));
 }
 
 void Connection::close() {
@@ -137,7 +151,9 @@ void Connection::close() {
   server_.clear();
   warning_.clear();
   queued_.clear();
-  awaits_standby_ = always_writes_ = sent_ = false;
+  prepared_.clear();
+  preparing_.clear();
+  has_own_session_ = awaits_standby_ = always_writes_ = sent_ = false;
 }
 
 /// The kernel of a server that hangs keeps its connections. A deadline would not do: each attempt that waits
@@ -154,17 +170,37 @@ Rows Connection::next_result() {
   return Rows(libpq().PQgetResult(db_.get()));
 }
 
-void Connection::queue(const std::string& sql, const Values& values, Then then) {
+void Connection::begin_pipeline() {
   PH_CHECK(!sent_);
-  if (queued_.empty()) {
-    const bool begins = !is_in_transaction();
-    if (libpq().PQenterPipelineMode(db_.get()) == 0) fail();
-    if (begins) send_statement(kReadCommitted, {}, {});
-  }
-  send_statement(sql.c_str(), values, std::move(then));
+  if (!queued_.empty()) return;
+  const bool begins = !is_in_transaction();
+  if (libpq().PQenterPipelineMode(db_.get()) == 0) fail();
+  if (begins) send_statement(kReadCommitted, true, {}, {});
 }
 
-void Connection::send_statement(const char* sql, const Values& values, Then then) {
+void Connection::queue(const std::string& sql, const Values& values, Then then) {
+  begin_pipeline();
+  send_statement(sql, false, values, std::move(then));
+}
+
+void Connection::queue_prepared(const std::string& sql, const Values& values, Then then) {
+  begin_pipeline();
+  send_statement(sql, true, values, std::move(then));
+}
+
+/// Null: the session cannot keep statements. The name follows from the text, so it never means another one.
+const char* Connection::prepare(const std::string& sql) {
+  if (!has_own_session_ || has_lost_statement_) return nullptr;
+  auto& name = prepared_[sql];
+  if (!name.empty()) return name.c_str();
+  name = "processhub_" + std::to_string(hash64(sql));
+  if (libpq().PQsendPrepare(db_.get(), name.c_str(), sql.c_str(), 0, nullptr) == 0) fail();
+  preparing_.emplace_back(queued_.size(), sql);
+  queued_.emplace_back();
+  return name.c_str();
+}
+
+void Connection::send_statement(const std::string& sql, bool prepares, const Values& values, Then then) {
   constexpr int kTextForm = 0;
   constexpr int kBinaryForm = 1;
   std::vector<const char*> data;
@@ -174,21 +210,26 @@ void Connection::send_statement(const char* sql, const Values& values, Then then
     sizes.push_back(static_cast<int>(value.size()));
   }
   const std::vector<int> forms(values.size(), kBinaryForm);
-  if (libpq().PQsendQueryParams(db_.get(), sql, static_cast<int>(data.size()), nullptr, data.data(),
-                                sizes.data(), forms.data(), kTextForm) == 0)
-    fail();
+  const auto count = static_cast<int>(data.size());
+  const char* name = prepares ? prepare(sql) : nullptr;
+  const int sent = name != nullptr
+                       ? libpq().PQsendQueryPrepared(db_.get(), name, count, data.data(), sizes.data(),
+                                                     forms.data(), kTextForm)
+                       : libpq().PQsendQueryParams(db_.get(), sql.c_str(), count, nullptr, data.data(),
+                                                   sizes.data(), forms.data(), kTextForm);
+  if (sent == 0) fail();
   queued_.push_back(std::move(then));
 }
 
 void Connection::plan_by_keys() {
-  queue(R"sql(
+  queue_prepared(R"sql(
 SELECT set_config('lock_timeout', '100ms', true), set_config(name, 'off', true)
 FROM unnest('{enable_seqscan, enable_bitmapscan, enable_hashjoin, enable_mergejoin, jit}'::text[]) name)sql");
 }
 
 void Connection::send() {
   if (std::exchange(awaits_standby_, false))
-    queue(kAwaitStandby, {std::exchange(always_writes_, false) ? "always" : ""});
+    queue_prepared(kAwaitStandby, {std::exchange(always_writes_, false) ? "always" : ""});
   if (!queued_.empty() && !std::exchange(sent_, true) && libpq().PQpipelineSync(db_.get()) == 0) fail();
 }
 
@@ -213,6 +254,8 @@ std::vector<Rows> Connection::receive() {
     if (rows && !is_ready) results.push_back(std::move(rows));
   }
   is_ready = is_ready && libpq().PQexitPipelineMode(db_.get()) != 0;
+  for (const auto& [place, sql] : std::exchange(preparing_, {}))
+    if (place >= results.size() || results[place].status() != PGRES_COMMAND_OK) prepared_.erase(sql);
   check(results);
   if (!is_ready) fail();
   for (std::size_t i = 0; i < thens.size(); ++i)
@@ -221,8 +264,12 @@ std::vector<Rows> Connection::receive() {
 }
 
 void Connection::check(const std::vector<Rows>& results) {
-  for (const auto& rows : results)
-    if (rows.status() != PGRES_COMMAND_OK && rows.status() != PGRES_TUPLES_OK) fail(rows);
+  for (const auto& rows : results) {
+    if (rows.status() == PGRES_COMMAND_OK || rows.status() == PGRES_TUPLES_OK) continue;
+    // A prepared statement is missing or exists already, so a pooler has gone unnoticed.
+    has_lost_statement_ = has_lost_statement_ || is_among(rows.state(), {"26000", "42P05"});
+    fail(rows);
+  }
   if (!is_open()) fail();
   if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
 }

@@ -10,6 +10,8 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "core/base/text/strings.hpp"
@@ -29,6 +31,11 @@ struct ServerAway : std::runtime_error {
 /// touches.
 struct StatementRefused : std::runtime_error {
   using std::runtime_error::runtime_error;
+};
+
+/// The same values would be refused again.
+struct InvalidValue : StatementRefused {
+  using StatementRefused::StatementRefused;
 };
 
 /// A statement has waited for a lock as long as it may.
@@ -58,9 +65,10 @@ class Rows {
   ExecStatusType status() const { return libpq().PQresultStatus(result_.get()); }
   std::string error() const { return libpq().PQresultErrorMessage(result_.get()); }
   /// Of an error: its SQLSTATE.
-  std::string_view state() const {
-    const char* state = libpq().PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
-    return state != nullptr ? state : "";
+  std::string_view state() const { return error_field(PG_DIAG_SQLSTATE); }
+  std::string_view error_field(int code) const {
+    const char* field = libpq().PQresultErrorField(result_.get(), code);
+    return field != nullptr ? field : "";
   }
   std::uint64_t number(int row, int column) const {
     const auto digits = text(row, column);
@@ -103,6 +111,8 @@ class Connection {
   void close();
   /// `then` is called by finish(), once the transaction has committed.
   void queue(const std::string& sql, const Values& values = {}, Then then = {});
+  /// The same for a frequent statement. The server may keep its plan, which must not depend on statistics.
+  void queue_prepared(const std::string& sql, const Values& values = {}, Then then = {});
   /// The next transaction waits for the synchronous standby even if it changes nothing. It may find its work
   /// done by an earlier attempt that has committed on the primary alone.
   void await_standby() { awaits_standby_ = true; }
@@ -110,7 +120,9 @@ class Connection {
   /// meanwhile, the transaction has an id and yet has written nothing.
   void always_await_standby() { awaits_standby_ = always_writes_ = true; }
   /// For the following statements of this transaction, such as "1s".
-  void limit_lock_waits(const char* time) { queue("SELECT set_config('lock_timeout', $1, true)", {time}); }
+  void limit_lock_waits(const char* time) {
+    queue_prepared("SELECT set_config('lock_timeout', $1, true)", {time});
+  }
   /// The following statements of this transaction look each row up by its key, whatever the statistics say,
   /// and wait 100 ms for a lock.
   void plan_by_keys();
@@ -137,7 +149,9 @@ class Connection {
   bool leads_elsewhere() const;
   [[noreturn]] void fail(const Rows& error = Rows(nullptr)) const;
   bool is_in_transaction() const { return libpq().PQtransactionStatus(db_.get()) != PQTRANS_IDLE; }
-  void send_statement(const char* sql, const Values& values, Then then);
+  void begin_pipeline();
+  const char* prepare(const std::string& sql);
+  void send_statement(const std::string& sql, bool prepares, const Values& values, Then then);
   Rows next_result();
   std::vector<Rows> receive();
   void check(const std::vector<Rows>& results);
@@ -147,6 +161,10 @@ class Connection {
   Session db_{};
   std::string server_{};  ///< when it started; empty: not known yet
   std::vector<Then> queued_{};
+  std::unordered_map<std::string, std::string> prepared_{};       ///< their names, by text
+  std::vector<std::pair<std::size_t, std::string>> preparing_{};  ///< their places in `queued_`, and texts
+  bool has_own_session_ = false;                                  ///< no pooler hands it to other clients
+  bool has_lost_statement_ = false;                               ///< on any connection so far
   bool awaits_standby_ = false;
   bool always_writes_ = false;
   bool sent_ = false;

@@ -13,6 +13,7 @@ namespace processhub::store {
 
 struct Libpq : SharedLibrary {
   Libpq() : SharedLibrary(PROCESSHUB_LIBPQ, "libpq5") {}
+  PH_IMPORT(PQbackendPID);
   PH_IMPORT(PQclear);
   PH_IMPORT(PQconnectdbParams);
   PH_IMPORT(PQconninfoFree);
@@ -23,6 +24,7 @@ struct Libpq : SharedLibrary {
   PH_IMPORT(PQescapeLiteral);
   PH_IMPORT(PQexitPipelineMode);
   PH_IMPORT(PQfinish);
+  PH_IMPORT(PQflush);
   PH_IMPORT(PQfreemem);
   PH_IMPORT(PQgetResult);
   PH_IMPORT(PQgetisnull);
@@ -34,10 +36,13 @@ struct Libpq : SharedLibrary {
   PH_IMPORT(PQresultErrorField);
   PH_IMPORT(PQresultErrorMessage);
   PH_IMPORT(PQresultStatus);
+  PH_IMPORT(PQsendPrepare);
   PH_IMPORT(PQsendQuery);
   PH_IMPORT(PQsendQueryParams);
+  PH_IMPORT(PQsendQueryPrepared);
   PH_IMPORT(PQsetErrorVerbosity);
   PH_IMPORT(PQsetNoticeReceiver);
+  PH_IMPORT(PQsetnonblocking);
   PH_IMPORT(PQsocket);
   PH_IMPORT(PQstatus);
   PH_IMPORT(PQtransactionStatus);

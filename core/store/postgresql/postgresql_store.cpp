@@ -20,6 +20,7 @@
 #include "core/store/postgresql/server_watch.hpp"
 #include "core/store/postgresql/single_requests.hpp"
 #include "core/store/postgresql/tables.hpp"
+#include "core/store/postgresql/totals_reader.hpp"
 #include "core/store/row_text.hpp"
 
 namespace processhub::store {
@@ -135,6 +136,9 @@ class PostgresqlBackend final : public Backend {
     return std::move(answers_);
   } catch (const LockedOut&) {
     return {ErrorCode::refused, describe_lock(db_)};
+  } catch (const InvalidValue& e) {
+    if (std::ranges::any_of(tasks_, takes_steps)) db_.close();  // their transaction may be open
+    return {ErrorCode::invalid, e.what()};
   } catch (const std::exception& e) {
     db_.close();  // a session may keep what is wrong, such as that it is read-only
     return {dynamic_cast<const StatementRefused*>(&e) != nullptr ? ErrorCode::refused : ErrorCode::unknown,
@@ -208,7 +212,7 @@ class PostgresqlBackend final : public Backend {
     const auto sql =
         for_format("SELECT processhub_write($1, $2, $3, $4, $5, $6, $7 /*2 , 2 */ /*3 , 3 */)", format_);
     const auto values = saves.values();
-    db_.queue(sql, values, [this, saves = std::move(saves)](const Rows& left) {
+    db_.queue_prepared(sql, values, [this, saves = std::move(saves)](const Rows& left) {
       std::vector<bool> is_left(saves.size());
       for (int row = 0; row < left.count(); ++row) is_left.at(left.number(row, 0) - 1) = true;
       for (std::size_t i = 0; i < saves.size(); ++i)

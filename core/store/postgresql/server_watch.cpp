@@ -15,7 +15,8 @@ SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
   (EXISTS (SELECT FROM pg_stat_replication r WHERE application_name <> 'pg_basebackup' AND
            NOT EXISTS (SELECT FROM pg_stat_activity a WHERE a.pid = r.pid AND a.datid IS NOT NULL)) OR
    EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)) AND
-    (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'))sql";
+    (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'),
+  current_setting('server_encoding'))sql";
 
 // These two use only columns that every role can see.
 constexpr const char* kBackgroundProcesses = R"sql(
@@ -43,6 +44,12 @@ void ServerWatch::queue(Connection& db, Look::Answer& answer) {
     answer.server = rows.number(0, 0) + crashes_;
     if (rows.text(0, 1) == "t") answer.risk = "fsync or synchronous_commit is off";
     if (rows.text(0, 2) == "t") answer.risk = "it has a standby that commits do not wait for";
+    if (rows.text(0, 3) != "UTF8")
+      answer.findings.push_back(
+          {"store_encoding",
+           "the database has the encoding " + std::string(rows.text(0, 3)) +
+               ", so SQL sees garbled text in ids and views",
+           "create a database with ENCODING 'UTF8', and move the data with hubctl export and import"});
   });
   db.queue(kOldestSnapshot, {}, [this, &answer](const Rows& rows) { check_horizon(rows, answer); });
 }

@@ -1,6 +1,7 @@
 #include "core/store/postgresql/single_requests.hpp"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -294,7 +295,7 @@ ORDER BY due, id LIMIT $5)sql";
 }
 
 void single(const Statements<Purge>& out, const Purge& purge) {
-  auto values = binary_values(purge.tombstone_age, purge.age, kPurgeSlice, kEntriesPage);
+  auto values = binary_values(purge.tombstone_age, purge.age, purge.rows, kEntriesPage);
   if (out.format >= 3) values.push_back(binary_number(wall_clock_us()));
   out.db.always_await_standby();
   out.add("SELECT * FROM processhub_purge($1, $2, $3, $4 /*3 , $5 */)", values,
@@ -306,8 +307,8 @@ void single(const Statements<Purge>& out, const Purge& purge) {
 WITH gone AS (DELETE FROM processhub_keys WHERE ctid = ANY(ARRAY(SELECT ctid FROM processhub_keys
   WHERE expires <= (SELECT processhub_now()) ORDER BY expires LIMIT $1 FOR UPDATE SKIP LOCKED)) RETURNING 1)
 SELECT count(*) FROM gone)sql";
-  out.add(kKeys, binary_values(kPurgedKeys), [](const Rows& rows, auto& answer) {
-    answer.more = answer.more || rows.number(0, 0) == kPurgedKeys;
+  out.add(kKeys, binary_values(purge.rows), [&purge](const Rows& rows, auto& answer) {
+    answer.more = answer.more || rows.number(0, 0) == purge.rows;
   });
 }
 
@@ -324,6 +325,43 @@ void single(const Statements<Expire>& out, const Expire& expire) {
           [&range](const Rows& rows, auto& answer) {
             answer.next = next_range(range, rows);
             answer.cleared = rows.number(0, 2);
+          });
+}
+
+/// The lock checks the revision again, so no save has come since the view was read. The last row is none of
+/// the ids.
+void single(const Statements<EraseEnded>& out, const EraseEnded& erase) {
+  if (out.format < 3) return;
+  constexpr const char* kSql = R"sql(
+WITH ended AS MATERIALIZED (SELECT n, e.* FROM unnest($1::text[]) WITH ORDINALITY t (asked, n), LATERAL (
+    SELECT id, part, revision, saved + $2 - (SELECT processhub_now()) AS wait FROM processhub_entities
+    WHERE id = asked AND lease = 0 AND empty_since IS NULL LIMIT 1) e
+  WHERE wait <= $3 AND (SELECT value ->> 'status' FROM processhub_views v WHERE v.part = e.part AND v.id = e.id)
+      IN ('completed', 'failed', 'cancelled') AND
+    (SELECT true FROM processhub_messages m WHERE m.part = e.part AND receiver = e.id LIMIT 1) IS NULL),
+  locked AS MATERIALIZED (SELECT d.* FROM ended d, LATERAL (SELECT FROM processhub_entities e
+    WHERE e.id = d.id AND (e.lease, e.revision) = (0, d.revision) AND empty_since IS NULL
+    FOR NO KEY UPDATE SKIP LOCKED) l WHERE wait <= 0),
+  cleared AS (UPDATE processhub_entities SET record = NULL, due = NULL, empty_since = processhub_now(),
+    newest_call = coalesce(nullif(newest_call, 0), greatest($4 - (processhub_now() - saved), 0))
+    WHERE id = ANY(ARRAY(SELECT id FROM locked))),
+  dropped AS (UPDATE processhub_entry_sets SET owner = NULL WHERE owner = ANY(ARRAY(SELECT id FROM locked)) AND of_entity)
+SELECT n, n IN (SELECT n FROM locked), NULL FROM ended UNION ALL
+SELECT 0, false, CASE WHEN count(*) > 0 THEN concat(processhub_drop_views(array_agg(part::bigint), array_agg(id)),
+  processhub_add('entities', -count(*))) END FROM locked)sql";
+  BinaryRows ids{BinaryList::text};
+  for (const auto& id : erase.ids) ids.add(id);
+  out.db.plan_by_keys();
+  out.add(kSql, binary_values(ids, erase.keep, EraseEnded::kSoon, wall_clock_us()),
+          [&erase](const Rows& rows, auto& answer) {
+            std::map<std::uint64_t, bool> is_erased;
+            for (int row = 0; row < rows.count(); ++row)
+              is_erased[rows.number(row, 0)] = rows.text(row, 1) == "t";
+            for (std::uint64_t place = 0; const auto& id : erase.ids)
+              if (const auto ended = is_erased.find(++place); ended == is_erased.end())
+                answer.others.push_back(id);
+              else if (ended->second)
+                answer.erased.push_back(id);
           });
 }
 
@@ -412,25 +450,6 @@ void single(const Statements<KeepTombstone>& out, const KeepTombstone& keep) {
                {keep.uid.str()});
 }
 
-// ORDER BY makes these use an index: the table of messages may consist of little but deleted rows.
-constexpr const char* kTotalsOfFormat2 = R"sql(
-SELECT (SELECT sum(value) FROM processhub_counters WHERE name = 'entities'), count(*), greatest(processhub_now() - min(sent), 0),
-  (SELECT count(*) FROM (SELECT FROM processhub_dead_letters LIMIT $1) d),
-  (SELECT due FROM processhub_entities WHERE due IS NOT NULL ORDER BY due LIMIT 1) <= $2::bigint + $3, 0, false
-FROM (SELECT sent FROM processhub_messages ORDER BY part LIMIT $1) m)sql";
-
-constexpr const char* kTotalsOfFormat3 = R"sql(
-SELECT entities, messages, CASE WHEN messages = 0 THEN 0 WHEN messages <= $4::bigint THEN (
-    SELECT greatest(processhub_now() - min(sent), 0) FROM (SELECT sent FROM processhub_messages ORDER BY part LIMIT $1) m) END,
-  dead, (SELECT due FROM processhub_entities WHERE due IS NOT NULL ORDER BY due LIMIT 1) <= $2::bigint + $3,
-  delayed, (SELECT due FROM processhub_delayed_messages WHERE due > 0 ORDER BY due LIMIT 1) <= processhub_now() + $3
-FROM (SELECT sum(value * (name = 'entities')::int) AS entities, sum(value * (name = 'messages')::int) AS counted,
-    least(sum(value * (name = 'dead_letters')::int), $1::bigint) AS dead,
-    least(sum(value * (name = 'delayed_messages')::int), $1) AS delayed FROM processhub_counters) c,
-  -- A counter that a partial restore has spoiled must not hide messages from the poll.
-  LATERAL (SELECT CASE count(*) WHEN 10 THEN least(greatest(counted, 10), $1) ELSE count(*) END AS messages
-    FROM (SELECT FROM processhub_messages ORDER BY part LIMIT 10) m) seen)sql";
-
 }  // namespace
 
 void queue_single(Connection& db, std::uint32_t format, const Task& task) {
@@ -444,21 +463,6 @@ void queue_single(Connection& db, std::uint32_t format, const Task& task) {
           out.answer.outcome = Outcome::unknown;
       },
       *task.request);
-}
-
-void TotalsReader::queue(Connection& db, std::uint32_t format, Look::Answer& answer) {
-  constexpr std::uint64_t kRowsOfAPoll = 1'000;  // on average
-  auto values = binary_values(kMostCounted, wall_clock_us(), kWakeAhead);
-  if (format >= 3) values.push_back(binary_number(affordable_rows_ += kRowsOfAPoll));
-  db.queue(format >= 3 ? kTotalsOfFormat3 : kTotalsOfFormat2, values, [this, &answer](const Rows& rows) {
-    if (!rows.text(0, 2).empty()) {
-      oldest_age_ = rows.number(0, 2);
-      affordable_rows_ = 0;
-    }
-    answer.totals =
-        Totals{rows.number(0, 0),      rows.number(0, 1), oldest_age_,           rows.number(0, 3),
-               rows.text(0, 4) == "t", rows.number(0, 5), rows.text(0, 6) == "t"};
-  });
 }
 
 }  // namespace processhub::store

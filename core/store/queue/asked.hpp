@@ -13,7 +13,8 @@ struct Ticket {
   Time asked{};
   std::size_t bytes = 0;
   Time refused_since = kNever;
-  bool is_probe = false;  ///< it is retried in a batch of its own
+  bool was_invalid = false;  ///< the store has refused its values once
+  bool is_probe = false;     ///< it is retried in a batch of its own
 };
 
 struct Asked {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/api/queue_delay.hpp"
 #include "core/api/store_overload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
@@ -14,7 +15,7 @@ namespace processhub::store {
 
 class DelayGate {
  public:
-  /// `waiting`: the time in the queue; zero: there is no backlog. `service`: the time after that.
+  /// As in QueueDelay. No `waiting`: there is no backlog.
   void publish(Duration waiting, Duration service) {
     if (waiting == waiting_.load(kRelaxed)) return;
     waiting_.store(waiting, kRelaxed);
@@ -22,18 +23,13 @@ class DelayGate {
     if (waiting == Duration(0)) outlasted_.store({}, kRelaxed);
   }
 
-  /// A burst may use all of its callers' patience. A backlog that has outgrown it is overload, in which a
-  /// long queue adds only latency: until the backlog is gone, such callers are admitted only to a short one.
   Result<void> admit(Duration patience) {
-    const auto waiting = waiting_.load(kRelaxed);
-    if (waiting == Duration(0)) return {};
-    const auto needed = waiting + service_.load(kRelaxed);
-    const auto outlasted = outlasted_.load(kRelaxed);
-    const bool is_overload = patience <= outlasted + outlasted / 4;
-    if (needed <= patience && (!is_overload || waiting <= kStandingDelay)) return {};
-    if (needed > patience && patience > outlasted) outlasted_.store(patience, kRelaxed);
+    const QueueDelay delay{waiting_.load(kRelaxed), service_.load(kRelaxed), outlasted_.load(kRelaxed)};
+    if (delay.waiting == Duration(0) || delay.admits(patience)) return {};
+    if (delay.exceeds(patience) && patience > delay.outlasted) outlasted_.store(patience, kRelaxed);
     refused_.fetch_add(1, kRelaxed);
-    return store_overload("it would take about " + std::to_string(needed / std::chrono::milliseconds(1)) +
+    return store_overload("it would take about " +
+                          std::to_string((delay.waiting + delay.service) / std::chrono::milliseconds(1)) +
                           " ms to answer");
   }
 
@@ -41,11 +37,10 @@ class DelayGate {
 
  private:
   static constexpr auto kRelaxed = std::memory_order_relaxed;
-  static constexpr Duration kStandingDelay = std::chrono::milliseconds(750);
 
   std::atomic<Duration> waiting_{};
   std::atomic<Duration> service_{};
-  std::atomic<Duration> outlasted_{};  ///< the longest patience that this backlog has exceeded
+  std::atomic<Duration> outlasted_{};
   std::atomic<std::uint64_t> refused_{0};
 };
 

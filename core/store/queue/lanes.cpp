@@ -11,7 +11,7 @@ namespace {
 
 /// Null: the request is not one of an activation.
 const std::string* id_of_activation(const Request& request) {
-  if (!needs_format_2(request)) return nullptr;
+  if (!needs_format_2(request) || is_one_of<ReadKeys>(request)) return nullptr;
   return std::visit(
       [](const auto& r) -> const std::string* {
         if constexpr (requires { r.by; }) return r.by.is_entity() ? &r.by.id : nullptr;
@@ -28,6 +28,7 @@ bool changes_feed(const Request& request) {
 Lane lane_of(const Request& request) {
   if (is_one_of<KeepLease>(request)) return Lane::lease;
   if (is_one_of<Look>(request) || is_about_notes(request)) return Lane::control;
+  if (is_one_of<ReadKeys>(request)) return Lane::keys;
   if (is_one_of<Send>(request)) return Lane::sends;
   if (is_one_of<Release>(request)) return Lane::releases;
   const auto* activate = std::get_if<Activate>(&request);
@@ -74,7 +75,8 @@ const Asked* Lanes::ready(Lane lane, Time now) const {
   if (lanes_[lane].empty()) return nullptr;
   const auto& first = lanes_[lane].front();
   const auto& active = lanes_[Lane::active];
-  if (lane == Lane::lease || active.empty() || first.ticket.number <= active.front().ticket.number)
+  if (lane == Lane::lease || lane == Lane::keys || active.empty() ||
+      first.ticket.number <= active.front().ticket.number)
     return &first;
   const bool overtakes = lane == Lane::control && now - first.ticket.asked >= kControlWaits &&
                          (feed_changes_.empty() || first.ticket.number < feed_changes_.front());

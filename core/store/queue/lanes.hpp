@@ -15,6 +15,7 @@ namespace processhub::store {
 enum class Lane : std::uint8_t {
   lease,
   control,  ///< polls of the change feed, and notes
+  keys,     ///< reads of idempotency keys
   active,   ///< saves, and all else of workers that run
   sends,
   activations,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/clock.hpp"
+#include "core/base/thread_name.hpp"
 
 namespace processhub::store {
 
@@ -34,6 +35,7 @@ void QueryThreads::close() {
 }
 
 void QueryThreads::serve() {
+  name_this_thread("ph-query");
   constexpr std::chrono::seconds kIdleConnection{30};
   ReaderPtr reader;
   for (;;) {

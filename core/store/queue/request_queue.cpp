@@ -36,6 +36,30 @@ std::size_t bytes_of(const Request& request) {
       request);
 }
 
+/// At most so many rows of one table, which a purge will have to delete.
+std::size_t rows_of(const Request& request) {
+  const auto* commit = std::get_if<Commit>(&request);
+  return commit != nullptr
+             ? std::max<std::size_t>(commit->changes->keys.size() + commit->changes->sent.size(), 1)
+             : 1;
+}
+
+/// A slice holds up all other requests, so it is only as large as it must be to outrun the writers.
+std::uint32_t rows_to_purge(std::uint64_t writers, std::uint64_t written) {
+  return static_cast<std::uint32_t>(
+      std::clamp<std::uint64_t>(2 * writers * written, kSmallestPurge, kLargestPurge));
+}
+
+/// It has values that a user chooses and SQL can see. If the database refuses a mere record, it refuses the
+/// next one too, so that waits for an operator.
+bool may_be_rejected(const Request& request) {
+  const auto* commit = std::get_if<Commit>(&request);
+  if (commit == nullptr) return is_one_of<Send>(request);
+  const auto& changes = *commit->changes;
+  if (changes.has_effects) return false;
+  return changes.view || !changes.sent.empty() || !changes.keys.empty() || !changes.entries.empty();
+}
+
 }  // namespace
 
 /// The dropped requests come last, because a client's flush waits only for its latest send.
@@ -74,10 +98,12 @@ void RequestQueue::fill(Batch& batch, Time now) {
   take_retries(batch, limit);
   if (filling_.is_closed || !retries_.empty()) return;
   take(Lane::control, batch, limit, now);
+  take(Lane::keys, batch, limit / 2, now);  // so a call with a key waits in the backlog once, as others do
   take(Lane::active, batch, limit - limit / kDeferredShare, now);
   take(Lane::control, batch, limit, now);
   take_deferred(batch, limit, now);
   take(Lane::active, batch, limit, now);
+  take(Lane::keys, batch, limit, now);
   publish();
 }
 
@@ -89,6 +115,9 @@ bool RequestQueue::has_room(const Batch& batch, const Asked& next, std::size_t l
 
 void RequestQueue::add(Batch& batch, Asked&& asked) {
   if (parked_.hold_if_behind(asked.request, asked.ticket)) return;
+  if (auto* purge = std::get_if<Purge>(&asked.request))
+    purge->rows = rows_to_purge(purge->writers, std::exchange(rows_since_purge_, 0));
+  rows_since_purge_ += rows_of(asked.request);
   filling_.bytes += asked.ticket.bytes;
   filling_.oldest = std::min(filling_.oldest, asked.ticket.asked);
   filling_.is_closed = asked.ticket.is_probe;
@@ -154,7 +183,7 @@ void RequestQueue::finish(Batch& batch, Result<std::vector<Answer>> answers, Dur
   if (now - filling_.began >= std::max(kOutage, 4 * limit_.target())) spared_ = pushed_;
   dropped_ += batch.dropped.size();
   if (!answers) {
-    on_refused(batch, answers.error().message, took, now);
+    on_refused(batch, answers.error(), took, now);
   } else if (!batch.requests.empty()) {
     batch.answers = std::move(*answers);
     on_done(batch, took, now);
@@ -163,14 +192,30 @@ void RequestQueue::finish(Batch& batch, Result<std::vector<Answer>> answers, Dur
   publish();
 }
 
-void RequestQueue::on_refused(Batch& batch, std::string why, Duration took, Time now) {
+void RequestQueue::on_refused(Batch& batch, Error why, Duration took, Time now) {
   const auto size = batch.requests.size();
   const auto asked = [&](std::size_t i) {
     return Asked{std::move(batch.requests[i]), std::move(batch.tickets[i])};
   };
   if (!filling_.is_closed) limit_after_refusal_ = std::max<std::size_t>(size / 2, 1);
-  if (size == 1) return parked_.park_refused(asked(0), std::move(why), now, took);
+  const bool is_invalid = size == 1 && why.code == ErrorCode::invalid && may_be_rejected(batch.requests[0]);
+  if (size == 1 && !is_invalid) return parked_.park_refused(asked(0), std::move(why.message), now, took);
+  // Once is not enough: PostgreSQL reports some races as unique violations.
+  if (is_invalid && std::exchange(batch.tickets[0].was_invalid, true))
+    return reject(batch, std::move(why.message), now);
   for (auto i = size; i-- > 0;) retries_.push_front(asked(i));
+}
+
+void RequestQueue::reject(Batch& batch, std::string why, Time now) {
+  const auto* commit = std::get_if<Commit>(&batch.requests.front());
+  last_rejection_ =
+      (commit != nullptr ? "a save of '" + commit->by.id
+                         : "a message for '" + std::get<Send>(batch.requests[0]).message->receiver) +
+      "': " + why;
+  rejection_shown_until_ = now + std::chrono::minutes(1);
+  limit_after_refusal_ = BatchLimit::kLargest;
+  ++answered_;
+  batch.answers.emplace_back(Rejected{std::move(why)});
 }
 
 void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
@@ -203,6 +248,9 @@ void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
 void RequestQueue::describe(Look::Answer& look, Time now) {
   look.slowest = std::max(std::exchange(slowest_, {}), now - std::min(lanes_.oldest(Lane::active), now));
   look.refused = parked_.lasting(now);
+  if (now < rejection_shown_until_)
+    look.findings.push_back({"store_rejects", "the database has rejected " + last_rejection_,
+                             "check such values in the handler, or change the index or constraint"});
   if (const auto shed = load(now).shed; std::exchange(shed_at_last_look_, shed) != shed)
     overload_shown_until_ = now + kOverloadIsShown;
   if (now >= overload_shown_until_) return;

@@ -65,8 +65,9 @@ class RequestQueue {
   void take(Lane lane, Batch& batch, std::size_t limit, Time now);
   void take_deferred(Batch& batch, std::size_t limit, Time now);
   bool drops(Lane lane, const Asked& asked, Time now);
-  void on_refused(Batch& batch, std::string why, Duration took, Time now);
+  void on_refused(Batch& batch, Error why, Duration took, Time now);
   void on_done(Batch& batch, Duration took, Time now);
+  void reject(Batch& batch, std::string why, Time now);
   void describe(Look::Answer& look, Time now);
   Duration delay_of(Lane lane) const;
   Duration time_after_deferral() const;
@@ -90,6 +91,9 @@ class RequestQueue {
   Duration slowest_{};        ///< batch, since the last look
   std::uint64_t shed_at_last_look_ = 0;
   Time overload_shown_until_{};
+  std::uint64_t rows_since_purge_ = 0;  ///< that batches may have added
+  std::string last_rejection_{};
+  Time rejection_shown_until_{};
 };
 
 }  // namespace processhub::store

@@ -7,6 +7,7 @@
 #include "core/base/check.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/dying.hpp"
+#include "core/base/thread_name.hpp"
 
 namespace processhub::store {
 
@@ -31,15 +32,20 @@ void disarm_late_resets(std::vector<Request>& batch) {
 /// The main connection reports an outage, and watch_renewal() a failure of this one alone.
 std::unique_ptr<StoreThread> thread_for_leases(const Backend& backend) {
   auto own = backend.open_for_leases();
-  return own ? std::make_unique<StoreThread>(std::move(own), [](const std::string&) {}) : nullptr;
+  return own ? std::make_unique<StoreThread>(
+                   std::move(own), [](const std::string&) {}, "ph-lease")
+             : nullptr;
 }
 }  // namespace
 
-StoreThread::StoreThread(std::unique_ptr<Backend> backend, Report report)
+StoreThread::StoreThread(std::unique_ptr<Backend> backend, Report report, const char* thread_name)
     : backend_(std::move(backend)),
       report_(std::move(report)),
       leases_(thread_for_leases(*backend_)),
-      thread_([this] { run(); }) {}
+      thread_([this, thread_name] {
+        name_this_thread(thread_name);
+        run();
+      }) {}
 
 StoreThread::~StoreThread() { close(); }
 
@@ -198,7 +204,7 @@ std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Re
     auto answers = backend_->carry_out(batch);
     PH_CHECK(!answers || answers->size() == batch.size());
     if (answers) note({});
-    if (answers || (answers.error().code == ErrorCode::refused && !is_poll)) return answers;
+    if (answers || (answers.error().code != ErrorCode::unknown && !is_poll)) return answers;
     note(answers.error().message);
     if (!wait_for(pause)) return std::nullopt;
     began_ = boot_now();

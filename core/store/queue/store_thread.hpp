@@ -27,7 +27,7 @@ class StoreThread final : public Store {
   /// Told when the store fails, with why, and when it is back, with nothing.
   using Report = std::function<void(const std::string& trouble)>;
 
-  StoreThread(std::unique_ptr<Backend> backend, Report report);
+  StoreThread(std::unique_ptr<Backend> backend, Report report, const char* thread_name = "ph-store");
   ~StoreThread() override;
   StoreThread(const StoreThread&) = delete;
   StoreThread& operator=(const StoreThread&) = delete;

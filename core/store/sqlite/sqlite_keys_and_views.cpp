@@ -65,15 +65,31 @@ std::vector<KeyRow> SqliteTables::keys(const KeyRow& after, PageLimit& page) {
 
 #undef PH_SELECT_KEYS
 
-std::uint64_t SqliteTables::purge_keys(std::uint64_t now) {
+std::vector<std::uint32_t> SqliteTables::key_hashes(const std::string& receiver, std::uint32_t most) {
+  auto& row =
+      sql("SELECT caller, key FROM keys WHERE part = ? AND receiver = ? AND kind = 0 ORDER BY caller, key "
+          "LIMIT ?",
+          part(receiver), receiver, std::uint64_t{most});
+  std::vector<std::uint32_t> hashes;
+  while (row.step()) hashes.push_back(hash_of_key(row.text(0), row.text(1)));
+  return hashes;
+}
+
+std::uint64_t SqliteTables::purge_keys(std::uint64_t now, std::uint32_t most) {
   sql("DELETE FROM keys WHERE rowid IN (SELECT rowid FROM keys WHERE expires <= ? LIMIT ?)", now,
-      std::uint64_t{kPurgedKeys})
+      std::uint64_t{most})
       .run();
   return static_cast<std::uint64_t>(db_.changed());
 }
 
 std::uint64_t SqliteTables::view_shape(const std::string& id) {
   return sql("SELECT shape FROM views WHERE part = ? AND id = ?", part(id), id).only_number();
+}
+
+std::string SqliteTables::view_status(const std::string& id) {
+  return sql("SELECT value ->> 'status' FROM views WHERE part = ? AND id = ?", part(id), id)
+      .first([](const Statement& row) { return std::string(row.text(0)); })
+      .value_or("");
 }
 
 /// Setting `type` would rewrite the row's entry in the index, so the usual case leaves it alone.

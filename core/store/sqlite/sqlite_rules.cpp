@@ -173,13 +173,13 @@ bool SqliteRules::is_purged(const Uid& uid) {
       .exists();
 }
 
-std::uint64_t SqliteRules::purge_tombstones(std::uint64_t erased_by) {
+std::uint64_t SqliteRules::purge_tombstones(std::uint64_t erased_by, std::uint32_t most) {
   std::map<NodeId, std::uint64_t> highest;
   std::uint64_t count = 0;
   auto& row =
       sql("DELETE FROM children WHERE rowid IN (SELECT rowid FROM children INDEXED BY tombstones WHERE "
           "erased = 1 AND saved <= ? AND changed < ? LIMIT ?) RETURNING uid",
-          erased_by, last_change_, std::uint64_t{kPurgeSlice});
+          erased_by, last_change_, std::uint64_t{most});
   for (; row.step(); ++count) {
     const auto uid = uid_of(row.text(0));
     highest[uid.origin] = std::max(highest[uid.origin], uid.counter);

@@ -35,7 +35,7 @@ class SqliteRules final : public SqliteTables {
   void set_generation(const Uid& uid, const Generation& generation, std::uint64_t change) override;
   void save_child(const Uid& uid, std::uint64_t revision,
                   const std::shared_ptr<const Bytes>& record) override;
-  std::uint64_t purge_tombstones(std::uint64_t erased_by) override;
+  std::uint64_t purge_tombstones(std::uint64_t erased_by, std::uint32_t most) override;
   void keep_tombstone(const Uid& uid) override;
   bool is_purged(const Uid& uid) override;
   void note_poll(NodeId node) override;

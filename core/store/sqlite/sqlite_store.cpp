@@ -13,6 +13,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/store/backend.hpp"
+#include "core/store/sqlite/log_limit.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/sqlite_rules.hpp"
 #include "core/store/sqlite/store_file.hpp"
@@ -36,11 +37,14 @@ bool is_passing(const std::exception& e) {
   return error != nullptr && std::ranges::count(kPassing, error->code().value()) != 0;
 }
 
-/// The cause may be one value, or the page of one row.
-bool may_lie_in_request(const std::exception& e) {
+/// As Backend::carry_out() reports it. An operator may repair a trigger, or the page of a row.
+ErrorCode code_of_failure(const std::exception& e) {
   const auto* error = dynamic_cast<const SqliteError*>(&e);
-  const int code = error != nullptr ? error->code() & 0xff : SQLITE_OK;
-  return code == SQLITE_TOOBIG || code == SQLITE_CONSTRAINT || code == SQLITE_CORRUPT;
+  const int extended = error != nullptr ? error->code() : SQLITE_OK;
+  const int code = extended & 0xff;
+  if (extended == SQLITE_CONSTRAINT_TRIGGER || code == SQLITE_CORRUPT) return ErrorCode::refused;
+  const bool lies_in_value = code == SQLITE_TOOBIG || code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH;
+  return lies_in_value ? ErrorCode::invalid : ErrorCode::unknown;
 }
 
 bool has_upgrade(const std::vector<Request>& batch) { return std::ranges::any_of(batch, is_one_of<Upgrade>); }
@@ -61,12 +65,13 @@ class SqliteSnapshot final : public Snapshot {
 
 class SqliteReader final : public Reader {
  public:
-  explicit SqliteReader(const std::string& path) : db_(path, SQLITE_OPEN_READONLY) {
+  explicit SqliteReader(const std::string& path) : log_(path), db_(path, SQLITE_OPEN_READONLY) {
     constexpr int kStepsBetweenChecks = 1'000;
     sqlite3_progress_handler(db_.get(), kStepsBetweenChecks, &must_end, this);
   }
   void interrupt() override { is_interrupted_ = true; }
   Answer read(const Request& request) override {
+    log_.await_reset(deadline, is_interrupted_);
     db_.run("BEGIN");
     rules_.begin();
     auto answer = rules_.judge(request);
@@ -82,6 +87,7 @@ class SqliteReader final : public Reader {
   }
 
   std::atomic<bool> is_interrupted_{false};
+  LogLimit log_;
   Sqlite db_;
   SqliteRules rules_{db_};
 };
@@ -93,6 +99,8 @@ class SqliteBackend final : public Backend {
     const FileLock::Held locked(lock_, kLockAtStart);
     db_.emplace(path_);
     id_ = prepare_file(*db_, hub_id, format);
+    db_->run("PRAGMA cache_size = -65536");  // KiB; each key touches an index page of its own
+    LogLimit::set_for_writer(*db_);
     format_ = static_cast<std::uint32_t>(db_->number("PRAGMA user_version"));
     remember_identity();
     rules_.emplace(*db_);
@@ -142,7 +150,8 @@ class SqliteBackend final : public Backend {
       throw;
     }
   } catch (const std::exception& e) {
-    return {may_lie_in_request(e) ? ErrorCode::refused : ErrorCode::unknown, path_ + ": " + e.what()};
+    const auto code = code_of_failure(e);
+    return {code, code == ErrorCode::invalid ? e.what() : path_ + ": " + e.what()};  // callers see it
   }
 
  private:

@@ -126,8 +126,8 @@ void SqliteTables::put_entity(const EntityRow& row) {
 void SqliteTables::erase_entity(const std::string& id) { sql("DELETE FROM entities WHERE id = ?", id).run(); }
 
 void SqliteTables::clear_entity(const EntityRow& row) {
-  sql("UPDATE entities SET record = NULL, empty_since = ?, newest_call = ? WHERE id = ?", row.empty_since,
-      row.newest_call, row.id)
+  sql("UPDATE entities SET record = NULL, due = NULL, empty_since = ?, newest_call = ? WHERE id = ?",
+      row.empty_since, row.newest_call, row.id)
       .run();
 }
 
@@ -327,12 +327,12 @@ void SqliteTables::add_send(const Send& send, std::uint64_t now) {
   sql("INSERT INTO sends VALUES (?, ?, ?, ?)", send.caller, send.number, send.settled, now).run();
 }
 
-std::vector<std::uint64_t> SqliteTables::purge_sends(std::uint64_t added_by) {
+std::vector<std::uint64_t> SqliteTables::purge_sends(std::uint64_t added_by, std::uint32_t most) {
   std::vector<std::uint64_t> numbers;
   auto& row =
       sql("DELETE FROM sends WHERE (caller, number) IN "
           "(SELECT caller, number FROM sends WHERE added <= ? LIMIT ?) RETURNING number",
-          added_by, std::uint64_t{kPurgeSlice});
+          added_by, std::uint64_t{most});
   while (row.step()) numbers.push_back(row.number(0));
   return numbers;
 }

@@ -183,6 +183,7 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
     };
     count("key: read", each([&](Id id) { return store::ReadKeys{id, {key.name}}; }));
     count("key: save", each([&](Id id) { return node_.commit(id, 6, {.keys = {key}}); }));
+    count("key: list", each([&](Id id) { return store::ReadKeys{id, {}, 64}; }));
     count("view: save", each([&](Id id) { return node_.commit(id, 7, with_view(id)); }));
     count("view: find outdated", {store::FindOutdated{{"other", "", kRequests}, 2}});
     count("export: keys", {store::ListKeys{.most = kRequests}});
@@ -195,6 +196,20 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
     last_ = counters();
     CHECK(store::answer_to<store::Expire>(count("entity: expire", {store::Expire{{type}}}).at(0)).cleared ==
           kRequests);
+    workflows();
+  }
+
+  void workflows() {
+    store::EraseEnded erase;
+    const auto of_flow = [&](Id id) { return fmt::format("flow/{}-{}", round_, id); };
+    node_.ask_all(
+        each([&](Id id) { return store::Activate{node_.entity(erase.ids.emplace_back(of_flow(id)))}; }));
+    node_.ask_all(each([&](Id id) {
+      const store::View view{of_flow(id), "flow", 1, R"({"status":"completed"})"};
+      return node_.commit(view.id, 1, {.view = std::make_shared<const store::View>(view), .releases = true});
+    }));
+    last_ = counters();
+    CHECK(store::answer_to<store::EraseEnded>(count("workflow: erase", {erase}).at(0)).erased == erase.ids);
   }
 
   const Server& server_;

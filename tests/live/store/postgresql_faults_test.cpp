@@ -79,6 +79,33 @@ TEST_CASE("postgresql: a node leaves a server that hangs for the next one of its
   CHECK(second.sql("SELECT count(*) FROM processhub_nodes") == "1\n");
 }
 
+TEST_CASE("postgresql: a node also leaves it in the middle of a save that no socket buffer holds" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  Server first;
+  const Server second;
+  const auto host_of_second = second.where().substr(second.where().find("host=") + 5);
+  const auto backend =
+      store::open_postgresql(first.where() + "," + host_of_second + "&connect_timeout=2", "probe");
+  first.pause();
+  const auto left = backend.value()->carry_out(
+      {store::Save{store::uid(1), store::gen(1), 1, store::bytes(std::string(20'000'000, 'r'))}});
+  CHECK(left.error().message.starts_with("the server hangs"));
+}
+
+TEST_CASE("postgresql: a poll warns of a database that is not UTF-8" * doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  server.sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+  const auto warns = [](const std::string& where) {
+    const auto look = store::answer_to<store::Look>(
+        store::open_postgresql(where, "probe").value()->carry_out(kLook).value().at(0));
+    return std::ranges::count(look.findings, "store_encoding", &store::Finding::code) == 1;
+  };
+  CHECK(warns(server.where() + "&dbname=latin"));
+  CHECK_FALSE(warns(server.where()));
+}
+
 TEST_CASE("postgresql: neither a check nor a start takes a server that only reads" *
           doctest::skip(!is_here())) {
   const Server server;

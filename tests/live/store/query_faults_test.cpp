@@ -98,21 +98,14 @@ void check_refused_rows(Database kind) {
   node.database.sql("CREATE UNIQUE INDEX of_user ON processhub_views ((" + cast + "))");
   const auto duplicate = node.set("tab/duplicate", "1");
   const auto malformed = node.set("tab/malformed", "one");
-  int saves = 1;
-  REQUIRE(eventually([&] {
-    const auto status = std::to_string(++saves);
-    node.set("tab/neighbour", status).get().value();
-    CHECK(node.count(status) == 1);
-    return node.doctor_names("tab/duplicate") || node.doctor_names("tab/malformed");
-  }));
-  CHECK_FALSE(duplicate.ready());
-  CHECK_FALSE(malformed.ready());
-  CHECK(node.count("1") == 1);
-  node.database.sql("DROP INDEX of_user");
-  CHECK(duplicate.get().ok());
-  CHECK(malformed.get().ok());
-  CHECK(node.count("1") == 2);
-  CHECK(node.count("one") == 1);
+  CHECK(node.set("tab/neighbour", "2").get().ok());
+  for (const auto& error : {duplicate.get().error(), malformed.get().error()}) {
+    CHECK(error.code == processhub::ErrorCode::invalid);
+    CHECK(error.message.starts_with("nothing was done: the database rejects its save; "));
+  }
+  CHECK(eventually([&] { return node.doctor_names("the database has rejected a save of 'tab/"); }));
+  CHECK(node.set("tab/duplicate", "3").get().ok());
+  CHECK((node.count("1") == 1 && node.count("3") == 1 && node.count("one") == 0));
 }
 
 }  // namespace
@@ -131,11 +124,11 @@ TEST_CASE("queries: a slow one ends at its timeout, and holds up no save and no 
   check_slow_queries(Database::pgbouncer);
 }
 
-TEST_CASE("queries: a user's index that refuses a view parks only its worker, on sqlite") {
+TEST_CASE("queries: a user's index that refuses a view fails only that call, on sqlite") {
   check_refused_rows(Database::sqlite);
 }
 
-TEST_CASE("queries: a user's index that refuses a view parks only its worker, on postgresql" *
+TEST_CASE("queries: a user's index that refuses a view fails only that call, on postgresql" *
           doctest::skip(!is_here())) {
   check_refused_rows(Database::postgresql);
 }

@@ -103,6 +103,47 @@ TEST_CASE("store queue: a poll overtakes a backlog of saves, but no change of th
   CHECK(store.place_of("look") < 3'500);
 }
 
+TEST_CASE("store queue: a read of keys overtakes a backlog of saves") {
+  Driver store;
+  store.ask_for_saves(3'000);
+  store.ask(ReadKeys{"e/2999"}, "keys");
+  store.drain();
+  CHECK(store.place_of("keys") == 0);
+}
+
+TEST_CASE("store queue: a save with an invalid value is rejected, unless it records effects") {
+  for (const bool has_effects : {false, true}) {
+    Driver store;
+    int attempts = 0;
+    store.judge = [&](const auto& requests) -> Result<std::vector<Answer>> {
+      if (++attempts < 4) return Error{ErrorCode::invalid, "a constraint"};
+      return std::vector<Answer>(requests.size());
+    };
+    const Changes changes{.record = std::make_shared<const Bytes>(),
+                          .view = std::make_shared<const View>(),
+                          .has_effects = has_effects};
+    store.ask(Commit{writer("w/1"), 2, std::make_shared<const Changes>(changes)});
+    store.drain();
+    CHECK(attempts == (has_effects ? 4 : 2));
+  }
+}
+
+TEST_CASE("store queue: a purge takes small slices, and larger ones only to outrun the writers") {
+  Driver store;
+  std::vector<std::uint32_t> slices;
+  store.judge = [&](const auto& requests) {
+    for (const auto& request : requests)
+      if (const auto* purge = std::get_if<Purge>(&request)) slices.push_back(purge->rows);
+    return std::vector<Answer>(requests.size());
+  };
+  for (const auto& [saves, writers] : {std::pair(2'000, 0U), {9, 3U}, {999, 3U}, {9'999, 3U}}) {
+    store.ask_for_saves(saves);
+    store.ask(Purge{.writers = writers});
+    store.drain();
+  }
+  CHECK(slices == std::vector<std::uint32_t>{kSmallestPurge, kSmallestPurge, 6'000, kLargestPurge});
+}
+
 TEST_CASE("store queue: batches shrink if requests are slow, and not if round trips are") {
   Driver slow;
   slow.ask_for_saves(5'000);

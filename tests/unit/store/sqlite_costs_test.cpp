@@ -195,11 +195,16 @@ class CountedStore {
     const auto by = writer("x/new");
     const auto middle = "e/" + std::to_string(100'000 + size_ / 2);
     count("activate an entity that will expire", Activate{by});
-    count("read a key", ReadKeys{middle, {{"", "key"}}});
+    count("read a key", ReadKeys{middle, {{"", "key"}}, 64});
     count("save a key and a view", commit(by, 1, {.keys = {{{"", "key"}}}, .view = view(by.id)}));
     count("release an entity that will expire", Release{by});
     count("expire an entity", Expire{{"x"}});
     count("expire none of a page", Expire{{"e", middle, 50}});
+    const auto flow = writer("w/1");
+    count("activate a workflow", Activate{flow});
+    const auto ended = std::make_shared<const View>(View{flow.id, "w", 1, R"({"status":"failed"})"});
+    count("end a workflow", commit(flow, 1, {.view = ended, .releases = true}));
+    count("erase a workflow", EraseEnded{{flow.id, middle}});
     count("list keys", ListKeys{.most = 50});
     count("list views", ListViews{.most = 50});
     count("find views", FindViews{"e", {}, {}, middle, 50});

@@ -64,13 +64,13 @@ std::string_view name_of(WorkerExit exit) {
 
 std::string_view name_of(const store::Request& request) {
   static constexpr auto kNames = std::to_array<std::string_view>(
-      {"claim",          "save",       "erase",      "look",           "read",          "edit",
-       "reset",          "renew",      "read_notes", "put_note",       "commit",        "activate",
-       "release",        "keep_lease", "read_inbox", "read_entries",   "send",          "postpone",
-       "find_receivers", "find_due",   "purge",      "keep_tombstone", "list_entities", "list_messages",
-       "list_entries",   "resolve",    "import",     "upgrade",        "read_revision", "deliver_due",
-       "mark_strays",    "read_keys",  "expire",     "list_keys",      "list_views",    "find_views",
-       "find_outdated",  "query"});
+      {"claim",          "save",        "erase",      "look",           "read",          "edit",
+       "reset",          "renew",       "read_notes", "put_note",       "commit",        "activate",
+       "release",        "keep_lease",  "read_inbox", "read_entries",   "send",          "postpone",
+       "find_receivers", "find_due",    "purge",      "keep_tombstone", "list_entities", "list_messages",
+       "list_entries",   "resolve",     "import",     "upgrade",        "read_revision", "deliver_due",
+       "mark_strays",    "read_keys",   "expire",     "list_keys",      "list_views",    "find_views",
+       "find_outdated",  "erase_ended", "query"});
   static_assert(kNames.size() == std::variant_size_v<store::Request>);
   return kNames.at(request.index());
 }

@@ -116,6 +116,10 @@ void SimStore::arrive(Connection& connection) {
       finish(connection, Error{ErrorCode::refused, "a deadlock"});
     });
   const auto& requests = connection.batch.requests;
+  if (shared_->rejects && std::ranges::any_of(requests, shared_->rejects))
+    return tasks_.after(delay(), [this, &connection] {
+      finish(connection, Error{ErrorCode::invalid, "a constraint"});
+    });
   auto answers = std::make_shared<std::vector<store::Answer>>();
   for (const auto& request : requests)
     answers->push_back(is_locked(request) ? store::Locked() : judge(request));

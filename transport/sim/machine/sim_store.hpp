@@ -28,6 +28,8 @@ struct SharedStore {
   bool away = false;
   std::set<std::string, std::less<>> cut_off{};  ///< nodes that do not reach it
   std::map<std::string, Time> locked_until{};    ///< the rows of entities, by id
+  /// As a constraint of the database does. None: it takes all.
+  std::function<bool(const store::Request&)> rejects{};
   std::uint64_t batches = 0;
 };
 

@@ -11,7 +11,7 @@ void offer_types(const WorkerTypes& types, const HubConfig& config, protocol::Id
   auto entities = declared_entities(types, config);
   if (!entities) throw std::invalid_argument(entities.error().message);
   identity.entities = std::move(*entities);
-  identity.views = view_types_of(types);
+  identity.set_views_and_workflows(types);
   identity.types = protocol::offers_of(types, identity.entities, identity.store);
 }
 
