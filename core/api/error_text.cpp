@@ -2,6 +2,7 @@
 #include "core/api/idempotency.hpp"
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 #include <utility>
 
@@ -49,6 +50,12 @@ bool may_quote_exception(const Error& error) {
   const bool quotes_crash = error.message.find("' failed: ") != std::string::npos ||
                             error.message.find(" crashed: ") != std::string::npos;
   return quotes_crash || code == worker_crashed || code == start_failed || code == system;
+}
+
+bool is_passing(const Error& error) {
+  using enum ErrorCode;
+  return std::ranges::count(std::array{invalid, no_such_message, refused, no_such_child, already_started},
+                            error.code) == 0;
 }
 
 Error as_final(const Error& error) {

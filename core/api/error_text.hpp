@@ -17,6 +17,8 @@ Error error_from_text(ErrorCode code, std::string text, bool answered);
 /// passed on, or that as_final() has converted. Errors carry no flag for this, because they come from older
 /// nodes and from stored journals.
 bool may_quote_exception(const Error& error);
+/// By its code, a retry may succeed. Over HTTP these are the statuses from 500.
+bool is_passing(const Error& error);
 /// The error as a result that never changes. Its code becomes its reason, so that no caller retries.
 Error as_final(const Error& error);
 

@@ -43,6 +43,8 @@ struct PostedMessage : ChildMessage {
   Time until{};                                 ///< of a call: its deadline
   CallNumberPtr number{};                       ///< of a message to a durable child
   std::shared_ptr<const TopicMessage> topic{};  ///< of a cast that was published
+
+  bool is_suspect() const { return number && number->is_suspect; }
 };
 
 enum class SubscriberKind : std::uint8_t {
@@ -248,6 +250,7 @@ struct WorkerDown {
   bool has_thrown = false;               ///< crashed: in a handler or callback, not because of its stop
   bool has_erased_state = false;         ///< an entity has ended for good, and the store had a state of it
   bool was_told_to_stop = false;         ///< that entity, by kStopEntity
+  bool is_released = false;              ///< its last save has freed the entity's row
   std::uint64_t revision = 0;  ///< of a durable worker with a state: the last that the store has confirmed
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.

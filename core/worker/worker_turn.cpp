@@ -58,11 +58,11 @@ class TurnScope {
                                cell.describe() + " is not durable"});
 }
 
-/// Answers a call to a durable worker whose save would come too late. The first call of an entity was
+/// Refuses a call to a durable worker whose answer would come too late. The first call of an entity was
 /// admitted with its activation.
-bool sheds(WorkerCell& cell, protocol::PostedMessage& call) {
+bool sheds(WorkerCell& cell, protocol::PostedMessage& call, QueuedAt queued, bool reads) {
   if (cell.setup().entity && cell.handled.load(std::memory_order_relaxed) == 0) return false;
-  const auto admitted = cell.durable()->admit_to_store(call);
+  const auto admitted = cell.durable()->admit_call(call, queued.time(), cell.turn().messages() == 0, reads);
   if (!admitted) answer_now(cell.engine().port(), call, admitted.error());
   return !admitted;
 }
@@ -75,7 +75,7 @@ bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   if (durable.store_format() < 3)
     return cell.engine().discard(cell.id(), call, key_unsupported(store::kNeedsFormat3)), true;
   if (!durable.must_look_up_key(call, cell.worker_class()->find(call.message))) return false;
-  if (sheds(cell, call)) return true;
+  if (sheds(cell, call, item->queued, false)) return true;
   cell.turn().put_back(MailQueue(std::move(item)));
   std::vector<KeyPtr> keys;
   cell.turn().collect_keys(IdempotencyKeys::kMostRead, keys);
@@ -87,10 +87,11 @@ bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
 /// transaction.
 bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
-  if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
+  if (auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
     if (message->key && awaits_key(cell, item)) return true;
     const auto* handler = durable.is_saved() ? nullptr : cell.worker_class()->find(message->message);
-    if (handler == nullptr || !handler->transactional || cell.may_begin({.handler = handler})) return false;
+    const bool may_wait = message->is_suspect() || (handler != nullptr && handler->transactional);
+    if (!may_wait || cell.may_begin({.handler = handler, .message = message})) return false;
     cell.turn().put_back(MailQueue(std::move(item)));
     return true;
   }
@@ -212,6 +213,10 @@ bool WorkerTurn::may_go_on(std::uint32_t items) {
     const bool is_exclusive = cell_->activity()->is_exclusive();
     was_exclusive_ = was_exclusive_ || is_exclusive || durable->open_transaction() != nullptr;
     if (durable->full() || was_exclusive_ != is_exclusive) return false;
+    // The answers so far wait for the end of this turn, and mostly of the next.
+    const auto now = engine_.executor().rough_now();
+    if (first_item_at_ == Time()) first_item_at_ = now;
+    if (items != 0 && now - first_item_at_ > std::chrono::milliseconds(10)) return false;
   }
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
     return false;
@@ -338,7 +343,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
       run.id = std::to_string(message.reply.origin.hash()) + "-c" + std::to_string(message.reply.token);
     run.reads =
         handler != nullptr && handler->reads && !(cell_->follows() && cell_->worker_class()->has_table);
-    return (is_call && !run.reads && sheds(*cell_, message)) || run_handler(run);
+    return (is_call && sheds(*cell_, message, queued_, run.reads)) || run_handler(run);
   }
   if (handler != nullptr && handler->transactional) [[unlikely]]
     return refuse_transaction(*cell_, message), true;

@@ -152,8 +152,9 @@ class WorkerTurn {
   std::int64_t deadline_ = 0;   ///< of the gate, before it was last looked at
   std::uint32_t handled_ = 0;   ///< messages among them
   std::chrono::steady_clock::time_point first_check_{};
-  QueuedAt queued_{};  ///< of the next message
-  std::string why_{};  ///< what the user's code threw
+  Time first_item_at_{};  ///< of a durable worker
+  QueuedAt queued_{};     ///< of the next message
+  std::string why_{};     ///< what the user's code threw
   MailQueue used_{};
   std::unique_ptr<protocol::PostedMessage> unhandled_{};  ///< by a host that had died before
   std::shared_ptr<CallerReply> spare_reply_{};            ///< of an earlier call in this turn

@@ -38,6 +38,8 @@ std::optional<TurnEnd> WorkerTurn::begin_durable_turn(DurableTurn& durable) {
   const auto opening = durable.open(cell_->begun.up, cell_->stopping, cell_->worker_class());
   if (opening == Opening::run) return std::nullopt;
   if (opening == Opening::wait) return release_turn(cell_, {}), TurnEnd::again;
+  if (opening == Opening::rejected)
+    return cell_->end_with(WorkerExit::crashed, durable.rejection()), finish_turn();
   if (opening == Opening::only_retries) return answer_retries();
   if (opening == Opening::had_ended) return end_activation({WorkerExit::stop_self}, false);
   if (opening == Opening::needless)

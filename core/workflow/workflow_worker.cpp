@@ -26,6 +26,7 @@ void WorkflowWorker::on_start(StartReason /*reason*/) {
   if (cell().durable()->store_format() < 3)
     throw std::runtime_error(std::string("it is a workflow, and ") + store::kNeedsFormat3);
   recorder_.emplace(journal_, cell());
+  cell().durable()->record_effects();
 }
 
 bool WorkflowWorker::is_empty() const {
@@ -44,13 +45,16 @@ void WorkflowWorker::advance() {
   const auto now = recorder_->now();
   if (journal_.block && journal_.block->retry_at.value_or(WallTime::max()) <= now)
     journal_.status = WorkflowStatus::running;
-  if (journal_.status == WorkflowStatus::running) execute();
+  const bool runs = journal_.status == WorkflowStatus::running;
+  if (runs) execute();
   await_inbox();
   const bool is_kept_only = journal_.has_ended() || journal_.status == WorkflowStatus::pending;
   if (const auto* run = cell().durable()->present_run(); run != nullptr && run->misfit)
     return set_reminders();
   if (callers_.empty() && (is_empty() || (is_kept_only && *next_wake() <= now))) return erase();
   set_reminders();
+  if (runs && journal_.has_ended() && cell().durable()->is_inbox_idle() && cell().turn().messages() == 0)
+    return cell().durable()->release_with_last_save(), ctx().finish();
   if (!execution_ || execution_->runs().is_any_under_way()) return;
   // The next attempt of a move may be half a minute away.
   if (cell().is_moving() && execution_->runs().is_any_ready()) return ctx().finish();

@@ -1,5 +1,6 @@
 // call_costs WHERE WHAT COUNT: does the same thing COUNT times, between two nodes in this process. costs.py
 // runs it under valgrind and strace with two counts; the difference is what one more costs.
+#include <poll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -18,12 +19,14 @@
 
 #include "processhub/client.hpp"
 #include "processhub/processhub.hpp"
+#include "processhub/workflow.hpp"
 #include "tests/support/temporary_directory.hpp"
 #include "transport/zmq/security/curve_keys.hpp"
 
 namespace {
 
 std::atomic<std::uint64_t> allocations{0};
+std::atomic<std::uint64_t> syncs{0};
 
 /// While it lives, the loop is not woken for what this thread gives it. Else the scheduler would decide how
 /// many messages travel together: under strace, on a busy machine, each goes by itself.
@@ -50,6 +53,12 @@ extern "C" ssize_t write(int fd, const void* data, std::size_t size) {
     return ::syscall(SYS_write, fd, data, size);
   OneWakeUp::current->event_fd = fd;
   return static_cast<ssize_t>(size);
+}
+
+// SQLite calls it once for each commit.
+extern "C" int fdatasync(int fd) {
+  ++syncs;
+  return static_cast<int>(::syscall(SYS_fdatasync, fd));
 }
 
 // For the libraries, too. Inlined, g++ takes malloc and delete for a wrong pair.
@@ -87,6 +96,13 @@ class Counter : public ph::Worker {
   Total total_{};
 };
 
+struct ThreeSteps {
+  ph::Flow<Total> run(ph::Steps& steps, Add /*input*/) const {
+    for (int step = 0; step < 3; ++step) (co_await steps.run("step", [] { return 1; })).value();
+    co_return Total{};
+  }
+};
+
 template <class R>
 auto good(R result) {
   if (result) return std::move(*result);
@@ -107,8 +123,9 @@ ph::Hub start(const std::string& name, double weight, const std::string& key_fil
   config.inline_limit = std::chrono::minutes(1);
   // Heartbeats are counted, too: the more, the busier the machine is.
   config.heartbeat_interval = std::chrono::seconds(1);
-  return good(
-      ph::Hub::start(config, ph::WorkerTypes{}.add<Counter<true>>("counter").add<Counter<false>>("pooled")));
+  auto types = ph::WorkerTypes{}.add<Counter<true>>("counter").add<Counter<false>>("pooled");
+  if (!store.empty()) types.workflow<ThreeSteps>("flow", {.keep = std::chrono::milliseconds(100)});
+  return good(ph::Hub::start(config, types));
 }
 
 void call_one_by_one(ph::Hub& hub, int count) {
@@ -118,6 +135,13 @@ void call_one_by_one(ph::Hub& hub, int count) {
 void call_with_keys(ph::Hub& hub, int count) {
   for (int i = 0; i < count; ++i)
     good(hub.call<Total>("c", Add{}, {.idempotency_key = std::to_string(i)}).get());
+}
+
+/// One at a time, so that none shares a commit before its erasure.
+void run_workflows(ph::Hub& hub, int count) {
+  for (int i = 0; i < count; ++i) good(hub.call<Total>("flow/" + std::to_string(i), Add{}).get());
+  constexpr int kPollEveryMs = 200;  // the queries are counted, too
+  while (!good(hub.find("flow", {.limit = 1}).get()).rows.empty()) ::poll(nullptr, 0, kPollEveryMs);
 }
 
 constexpr int kInFlight = 100;
@@ -196,15 +220,16 @@ int main(int argc, char** argv) {
   const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {
       {"call", call_one_by_one},     {"calls", call_many_at_once}, {"cast", cast},
       {"client", call_as_a_client},  {"start", start_children},    {"section", read_sections},
-      {"spread", call_many_workers}, {"keyed", call_with_keys}};
+      {"spread", call_many_workers}, {"keyed", call_with_keys},    {"workflow", run_workflows}};
   const std::string_view mode = argc == 4 ? argv[2] : "";
   if (!modes.contains(mode))
-    return std::fputs("call_costs local|remote call|calls|spread|keyed|cast|client|start|section COUNT\n",
-                      stderr),
+    return std::fputs(
+               "call_costs local|remote call|calls|spread|keyed|workflow|cast|client|start|section COUNT\n",
+               stderr),
            2;
   std::optional<ph::TemporaryDirectory> folder;
   const auto key_file = mode == "spread" ? write_keys(folder.emplace()) : std::filesystem::path();
-  const auto store = mode == "keyed" ? "sqlite:" + (folder.emplace() / "db") : "";
+  const auto store = mode == "keyed" || mode == "workflow" ? "sqlite:" + (folder.emplace() / "db") : "";
   auto owner = start("owner", 1, key_file, store);
   auto other = start("other", 0, key_file, store);  // children run there only if it is alone
   if (const auto met = other.join(owner.endpoint()).get(); !met)
@@ -214,7 +239,8 @@ int main(int argc, char** argv) {
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());
   modes.at(mode)(hub, std::atoi(argv[3]));
-  std::printf("%llu\n", static_cast<unsigned long long>(allocations.load()));
+  std::printf("%llu %llu\n", static_cast<unsigned long long>(allocations.load()),
+              static_cast<unsigned long long>(syncs.load()));
   std::fflush(stdout);
   folder.reset();  // _Exit runs no destructors
   std::_Exit(0);   // a node that ends is dialled again by the others, for as long as they take to end

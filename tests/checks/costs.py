@@ -11,7 +11,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 
-COUNTED = ("allocations", "instructions", "system calls")
+COUNTED = ("allocations", "instructions", "system calls", "commits")
 LIMITS = {
     ("local", "call"): (2.6, 4_000, 1),
     # The slower valgrind runs, the more calls share their turn with housekeeping, which costs more.
@@ -22,6 +22,8 @@ LIMITS = {
     ("remote", "cast"): (0.5, 2_900, 1),
     # To a durable child on SQLite: a lookup of the key, and a save.
     ("remote", "keyed"): (46, 280_000, 140),
+    # Three steps on SQLite, from the start to the erasure.
+    ("local", "workflow"): (900, 4_000_000, 900, 6),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
     ("local", "client"): (40, 66_000, 120),
     ("local", "start"): (12, 48_000, 3),
@@ -31,7 +33,8 @@ LIMITS = {
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
          ("remote", "calls"): (2_000, 32_000), ("remote", "spread"): (2_000, 42_000),
-         ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000)}
+         ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000),
+         ("local", "workflow"): (100, 600)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
@@ -50,8 +53,9 @@ def number(text, pattern):
 
 def count(program, where, what, times):
     command = [program, where, what, str(times)]
-    return (int(run(command).stdout), number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)"),
-            number(run(STRACE + command).stderr, r"^ *(\d+) total$") if may_trace() else 0)
+    allocations, commits = map(int, run(command).stdout.split())
+    return (allocations, number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)"),
+            number(run(STRACE + command).stderr, r"^ *(\d+) total$") if may_trace() else 0, commits)
 
 
 @cache

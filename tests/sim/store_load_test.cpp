@@ -26,13 +26,18 @@ struct Add {
 struct Get {
   PROCESSHUB_FIELDS()
 };
+struct Pay {
+  PROCESSHUB_FIELDS()
+};
 struct Wait {
   PROCESSHUB_FIELDS()
 };
 
 class Tally : public Worker {
  public:
-  static void handlers(Handlers<Tally>& h) { h.on<&Tally::add>().on<&Tally::get>().on<&Tally::wait>(); }
+  static void handlers(Handlers<Tally>& h) {
+    h.on<&Tally::add>().on<&Tally::get>().on<&Tally::wait>().on<&Tally::pay>(transactional);
+  }
   struct State {
     int count = 0;
     processhub::Table<int, std::string> pages{};
@@ -45,6 +50,7 @@ class Tally : public Worker {
     ++state_.count;
     if (m.bytes != 0) state_.pages.put(0, std::string(m.bytes, static_cast<char>('a' + state_.count % 26)));
   }
+  Result<void> pay(const Pay& /*unused*/) { return ++state_.count, Result<void>(); }
   int get(const Get& /*unused*/) const { return state_.count; }
   processhub::Task<> wait(Wait /*unused*/) { co_await ctx().sleep(3s); }
 
@@ -82,6 +88,21 @@ struct Site : ClusterObserver {
   void slow_down() { cluster.faults().store.write_cost = Duration(1s) / kWrites; }
   const Operation* add(int number, Duration timeout = 2s, std::uint32_t bytes = 0) {
     return &cluster.call("a", tally(number), "add", encode(Add{bytes}), timeout);
+  }
+  const Operation* add_with_key(int number, const std::string& key, Duration timeout) {
+    return &cluster.call("a", tally(number), "add", encode(Add{}), timeout, false, {}, make_key(key));
+  }
+  const Operation* pay(Duration timeout) {
+    return &cluster.call("a", tally(0), "pay", encode(Pay{}), timeout);
+  }
+  /// As a constraint on large entries would.
+  void reject_pages_above(std::size_t bytes) {
+    cluster.store()->rejects = [bytes](const store::Request& request) {
+      const auto* commit = std::get_if<store::Commit>(&request);
+      return commit != nullptr && std::ranges::any_of(commit->changes->entries, [&](const auto& entry) {
+               return entry.value && entry.value->size() > bytes;
+             });
+    };
   }
   const Operation* await(const Operation* call) {
     REQUIRE(cluster.run_until([&] { return call->done(); }, 2min));
@@ -156,6 +177,119 @@ TEST_CASE(
       own.push_back(calls[at]);
     CHECK(site.count_of(tally(number)) == 1 + std::ssize(own) - refused_at_once(own));
   }
+}
+
+TEST_CASE("overload: calls with keys get the store's capacity too") {
+  constexpr int kActive = 3'000;
+  Site site;
+  site.add_to_each(kActive);
+  site.slow_down();
+  const auto calls = site.offer(4 * kWrites, 10, [&](int number) {
+    return site.add_with_key(number % kActive, std::to_string(number), 1'500ms);
+  });
+  CHECK(good(calls) >= 7 * kWrites);
+  site.cluster.run_for(2s);
+  CHECK(latency(site.await(site.add(1))) < 50ms);
+}
+
+TEST_CASE(
+    "overload: one entity with a save for each call keeps answering, and a refused call changes nothing") {
+  for (const int factor : {2, 10})
+    for (const Duration timeout : {300ms, 5'000ms}) {
+      Site site;
+      site.slow_down();
+      const auto began = site.cluster.now();
+      for (int i = 0; i < 100; ++i) site.await(site.pay(1s));
+      const auto capacity = static_cast<int>(100s / (site.cluster.now() - began));
+      const auto calls = site.offer(factor * capacity, 15, [&](int) { return site.pay(timeout); });
+      CHECK(good(calls) >= 12 * capacity);
+      site.cluster.run_for(1s);
+      CHECK(latency(site.await(site.pay(1s))) < 50ms);
+      const auto refused = std::ranges::count_if(calls, [](const Operation* call) {
+        return call->error && call->error->code == ErrorCode::overloaded;
+      });
+      CHECK(site.count_of(tally(0)) >= 101 + good(calls));
+      CHECK(site.count_of(tally(0)) <= 101 + std::ssize(calls) - refused);
+    }
+}
+
+TEST_CASE("overload: after an outage, the calls in a mailbox that still have time are served") {
+  Site site;
+  site.await(site.pay(1s));
+  site.cluster.store()->away = true;
+  site.offer(10, 1, [&](int) { return site.pay(2s); });
+  const auto later = site.offer(10, 1, [&](int) { return site.pay(2'400ms); });
+  site.cluster.run_for(500ms);
+  site.cluster.store()->away = false;
+  site.cluster.run_for(2s);
+  CHECK(good(later) == 10);
+}
+
+TEST_CASE("keys: an activation reads twice, and then only for a key that it may have seen") {
+  Site site;
+  const auto batches_for = [&](int from, int to) {
+    const auto before = site.cluster.store()->batches;
+    for (int key = from; key < to; ++key)
+      CHECK(site.await(site.add_with_key(0, std::to_string(key), 1s))->ok());
+    return site.cluster.store()->batches - before;
+  };
+  batches_for(0, 40);
+  site.await(&site.cluster.restart_child("a", tally(0)));
+  batches_for(40, 42);
+  CHECK(batches_for(42, 142) < 120);
+  batches_for(0, 142);
+  CHECK(site.count_of(tally(0)) == 142);
+}
+
+TEST_CASE("a save that the database rejects fails its own calls, and the entity goes on") {
+  Site site;
+  site.reject_pages_above(100);
+  for (const int number : {0, 1}) {
+    if (number == 1) REQUIRE(site.await(site.add(number))->ok());
+    const auto* neighbour = site.add(2);
+    const auto* large = site.add(number, 2s, 500);
+    site.await(neighbour);
+    const auto* behind = site.add(number, 2s, 50);
+    CHECK(site.await(large)->error.value().message ==
+          "nothing was done: the database rejects its save; zmq-monitor doctor says why");
+    CHECK((site.await(behind)->ok() && neighbour->ok()));
+    CHECK(site.count_of(tally(number)) == number + 1);
+  }
+}
+
+TEST_CASE("of the casts that share a failed save, only its cause is dropped") {
+  for (const std::uint32_t too_large : {500, 5'000}) {
+    Site site({.max_state = 4'096});
+    site.reject_pages_above(100);
+    site.await(site.add(0));
+    for (const std::uint32_t bytes : {0U, 0U, too_large, 0U, 0U})
+      site.cluster.cast("a", tally(0), "add", encode(Add{bytes}));
+    site.cluster.run_for(2s);
+    CHECK(site.count_of(tally(0)) == 5);
+  }
+}
+
+TEST_CASE("rejected values do not count towards a child's max_restarts") {
+  Site site;
+  site.reject_pages_above(100);
+  REQUIRE(site.await(&site.cluster.start("a", {{.id = "child", .type = "tally", .durable = true}}))->ok());
+  for (int round = 0; round < 10; ++round) {
+    site.cluster.cast("a", "child", "add", encode(Add{}));
+    const auto* call = site.await(&site.cluster.call("a", "child", "add", encode(Add{500}), 2s));
+    CHECK(call->error.value().code == ErrorCode::invalid);
+  }
+  CHECK(site.count_of("child") == 10);
+}
+
+TEST_CASE("a sent message whose save the database rejects becomes a dead letter, and the later ones arrive") {
+  Site site;
+  site.reject_pages_above(100);
+  for (const std::uint32_t bytes : {0, 500, 0})
+    site.cluster.call("a", tally(0), std::string(kSendMessage),
+                      encode(SendEnvelope{"add", encode(Add{bytes})}), 3s);
+  site.cluster.run_for(1min);
+  CHECK(site.count_of(tally(0)) == 2);
+  CHECK(site.has_logged("the database has rejected a save of 'tally/0': a constraint"));
 }
 
 TEST_CASE("overload: sends get the store's capacity, and exactly the confirmed ones arrive") {
@@ -321,6 +455,19 @@ TEST_CASE("at max_active_entities, a new entity is refused only while all are bu
   CHECK(refused_at_once({site.await(site.add(4))}) == 1);
   site.cluster.run_for(3s);
   CHECK(site.await(site.add(3))->ok());
+}
+
+TEST_CASE("casts wait for room at max_active_entities and at activation_rate") {
+  for (const auto& config : {HubConfig{.max_active_entities = 10}, HubConfig{.activation_rate = 40}}) {
+    Site site(config);
+    site.cluster.store()->away = true;
+    for (int number = 0; number < 100; ++number) site.cluster.cast("a", tally(number), "add", encode(Add{}));
+    site.cluster.run_for(1'500ms);
+    site.cluster.store()->away = false;
+    site.cluster.run_for(4s);
+    const auto& rows = site.cluster.store()->referee.all_entities();
+    CHECK(std::ranges::count_if(rows, [](const auto& row) { return row.second.revision == 1; }) == 100);
+  }
 }
 
 TEST_CASE("at max_active_entities, an idle entity is found behind many that must stay") {

@@ -233,7 +233,8 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   const bool is_displaced = down.exit == WorkerExit::displaced;
   const bool has_lost_row = without_lease_.erase(child.uid) != 0 || is_displaced;
   if (down.outcome != store::Outcome::conflict) confirmed_.on_ended(id, down.revision, has_lost_row);
-  if (child.durable() && leases_.lease() != 0 && down.outcome != store::Outcome::overloaded)
+  if (child.durable() && leases_.lease() != 0 && down.outcome != store::Outcome::overloaded &&
+      !down.is_released)
     ctx_.emit(effect::AskStore{store::Release{{child.uid, id, {}, leases_.lease()}}});
   if (down.exit == WorkerExit::start_failed) {
     ctx_.note(LogPart::children, LogLevel::error, "did not start (" + down.why + ")", id);

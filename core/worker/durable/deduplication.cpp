@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/api/error_text.hpp"
 #include "core/base/check.hpp"
 
 namespace processhub::runtime {
@@ -17,6 +18,14 @@ const protocol::CallNumber* callers_number(const HandlerRun& run) {
 bool may_run_again(const protocol::CallNumber& call, const HandlerEntry* handler) {
   return handler != nullptr && (call.idempotent || handler->of_workflow) && handler->answers_later &&
          !handler->transactional;
+}
+
+/// The handler's effects stay, so no repeat can get another answer. Its code must not invite one.
+Result<Bytes> kept_error(const Error& error) {
+  if (!error.answered || !is_passing(error)) return processhub::detail::as_answer(error);
+  auto kept = as_final(error);
+  kept.code = ErrorCode::invalid;
+  return processhub::detail::as_answer(std::move(kept));
 }
 
 }  // namespace
@@ -105,8 +114,8 @@ void Deduplication::answer(HandlerRun& run, Result<Bytes>&& result) {
   if (run.call) {
     saves_.change();
     if (run.key_use == KeyUse::first) {
+      result ? keys->answer(run.key, result) : keys->answer(run.key, kept_error(result.error()));
       if (!result) result = processhub::detail::as_answer(result.error());  // as each repeat gets it
-      keys->answer(run.key, result);
     }
     memory.answer(*run.call, result);
     if (auto waiting = retries_.extract({run.call->caller, run.call->number}))
@@ -132,6 +141,19 @@ void Deduplication::forget_saved() {
   PH_CHECK_COSTLY(std::ranges::is_sorted(unsaved_, {}, &UnsavedMessage::revision));
   unsaved_.erase(unsaved_.begin(),
                  std::ranges::upper_bound(unsaved_, saves_.done(), {}, &UnsavedMessage::revision));
+}
+
+bool Deduplication::spare_casts(std::uint64_t revision) {
+  bool has_spared = false;
+  for (auto& one : unsaved_) {
+    if (one.revision != revision || one.run == 0 || one.reply) continue;
+    if (!one.message.number || one.message.is_suspect()) continue;
+    protocol::CallNumber number = *one.message.number;
+    number.is_suspect = has_spared = true;
+    one.message.number = boxed(number);
+    one.run = 0;
+  }
+  return has_spared;
 }
 
 std::vector<UnsavedMessage> Deduplication::take_unsaved(

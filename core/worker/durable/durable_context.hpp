@@ -40,6 +40,11 @@ class DurableContext : public DurableLife {
     saves.change();
   }
 
+  /// Its saves record what has happened outside, so none may be undone because the database rejects it.
+  void record_effects() { records_effects_ = true; }
+  /// Before an entity without suspended handlers finishes.
+  void release_with_last_save() { releases_at_end_ = true; }
+
   // -- reminders
   void remind(Reminder reminder) {
     if (!is_passive() && admit_effect())

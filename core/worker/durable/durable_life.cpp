@@ -126,7 +126,7 @@ bool DurableLife::full() const {
   if (const auto* open = handlers.transaction()) return open->failure != nullptr;
   return phase_ == DurablePhase::awaiting_save || (transactions_ && transactions_->holds_back()) ||
          output.size() >= kMostHeld || messages.unsaved() >= kMostHeld ||
-         (messages.keys && messages.keys->is_reading()) ||
+         (messages.keys && messages.keys->is_reading()) || saves.begun() < save_of_suspect_ ||
          (!saves.has_record() && !saves.is_passive() && !saves.is_entity());
 }
 
@@ -182,6 +182,8 @@ void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
   if (saves.is_entity()) {
     changes.next_reminder = reminders.book().earliest();
     changes.empty = clears;
+    changes.releases = releases_at_end_ && closed();
+    changes.has_effects = records_effects_ && saves.done() != 0;
     changes.newest_call = memory.newest();
   }
   saved_state_ = hash64(present);

@@ -208,9 +208,12 @@ class DurableLife {
   bool ended_child_ = false;
   bool had_stored_state_ = false;              ///< when it ended the child
   bool is_undone_ = false;                     ///< its crash is only a failed attempt of a message
+  bool releases_at_end_ = false;               ///< its last save frees the entity's row
+  bool records_effects_ = false;               ///< see store::Changes::has_effects
   bool starting_ = false;                      ///< its code runs without a message
   std::uint64_t first_progress_ = UINT64_MAX;  ///< the revision that covers its first handler
   std::uint64_t last_resumption_ = 0;  ///< the revision that covers the last code of a suspended handler
+  std::uint64_t save_of_suspect_ = 0;  ///< the revision that no further message may share
   std::uint64_t saved_state_ = 0;      ///< a hash of the state in the last save
   Left left_{};
   std::unique_ptr<const Error> unsavable_{};  ///< why its state cannot be saved

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/api/error_text.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/durable/durable_life.hpp"
 
@@ -18,11 +19,17 @@ void DurableLife::on_own_end() {
     transactions_->inbox.fail("its receiver ends before it takes a message");
 }
 
-/// If the state cannot be saved, all messages since the last save fail: they would cause that again.
+/// If the state cannot be saved, all calls of that save fail: they would cause that again.
 void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error error) {
   if (phase_ == DurablePhase::failed) return;
   enter(DurablePhase::failed);
-  const auto* open = handlers.transaction();
+  const bool is_rejected = saves.rejection() != nullptr;
+  // The database's text may quote the value of another caller.
+  if (is_rejected)
+    unsavable_ = std::make_unique<const Error>(Error{
+        ErrorCode::invalid, "nothing was done: the database rejects its save; zmq-monitor doctor says why"});
+  const auto failed_save = saves.begun() + (is_rejected ? 0 : 1);
+  const auto* open = is_rejected ? nullptr : handlers.transaction();
   if (open != nullptr) culprit = open->run;
   const bool has_returned_error = open != nullptr && open->failure;
   if (has_returned_error) error = *open->failure;
@@ -32,25 +39,26 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
   if (const auto to = is_answer ? handlers.find(culprit)->reply_to : nullptr)
     answered = {transactions_->inbox.head().message, transactions_->stamp(answer_message(*to, error)), ring};
   const bool is_sent = answered || blame_sent_message(culprit, why);
-  is_undone_ = is_sent || has_returned_error;
+  const bool has_suspects = unsavable_ && messages.spare_casts(failed_save);
   if (culprit != 0 || unsavable_) first_progress_ = 0;
   if (saves.is_entity() && !has_made_progress() && !transactions_->inbox.blame_taken(why)) on_own_end();
   auto failed = messages.take_unsaved([&](const UnsavedMessage& one) {
-    return one.run != 0 && (one.run == culprit || (unsavable_ && one.revision > saves.begun()));
+    return one.run != 0 && (one.run == culprit || (unsavable_ && one.revision == failed_save));
   });
+  is_undone_ = is_sent || has_returned_error || has_suspects || (is_rejected && !failed.empty());
   std::erase_if(failed, [&](const UnsavedMessage& one) {
     if (!one.reply) return true;
     if (one.message.number->of_a_life) one.reply->finish(error);  // no retry of it can come
     return one.message.number->of_a_life;
   });
-  // An error that a handler returns is its answer. After an exception or an interruption, the key stays free.
+  // An error that a handler returns is its answer. The key stays free if a repeat may succeed.
   std::vector<store::Key> keys;
-  if (is_answer && handlers.find(culprit)->key_use)
+  if (is_answer && handlers.find(culprit)->key_use && !is_passing(error))
     keys.push_back(key_with_answer(handlers.find(culprit)->key, error, limits_.key_retention));
   failures_ = std::make_unique<FailureRecord>(
       saves,
       FailureRecord::Failures{std::move(failed), std::move(error), reminders_to_blame(culprit), why,
-                              std::move(keys), std::move(answered)},
+                              std::move(keys), std::move(answered), is_rejected},
       transactions_ && transactions_->is_used());
   failures_->write();
 }
@@ -58,6 +66,7 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
 bool DurableLife::blame_sent_message(std::uint64_t culprit, const std::string& why) {
   if (!transactions_) return false;
   auto& inbox = transactions_->inbox;
+  if (saves.rejection() != nullptr) return inbox.blame_last_save(why);
   const auto* open = handlers.transaction();
   if (open != nullptr && open->is_last_attempt && handlers.find(culprit)->way == HandlerRun::Way::sent)
     return inbox.give_up(why), true;
@@ -69,7 +78,7 @@ std::vector<ReminderBook::Key> DurableLife::reminders_to_blame(std::uint64_t cul
   auto keys = culprit == 0 ? reminders.book().running() : std::vector<ReminderBook::Key>();
   if (const auto* run = handlers.find(culprit); run != nullptr && run->way == HandlerRun::Way::reminder)
     keys.push_back(run->reminder);
-  for (const auto& [run, key] : reminders.unsaved())
+  for (const auto& [run, key] : saves.rejection() != nullptr ? reminders.in_last_save() : reminders.unsaved())
     if ((unsavable_ || run == culprit) && std::ranges::find(keys, key) == keys.end()) keys.push_back(key);
   return keys;
 }

@@ -69,6 +69,7 @@ void DurableLife::begin(HandlerRun& run) {
   PH_CHECK(phase_ == DurablePhase::serving);
   if (run.is_transaction()) enter(DurablePhase::in_transaction);
   run.deadline = run.message->until;
+  if (run.is_suspect()) save_of_suspect_ = saves.due();
   handlers.begin(run);
   if (run.is_from_store()) saves.change();
   if (run.way == HandlerRun::Way::sent) transactions_->inbox.begin(run.number);

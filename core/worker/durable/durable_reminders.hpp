@@ -36,9 +36,10 @@ class DurableReminders {
 
   void begin(HandlerRun& run);
   void end(const HandlerRun& run);
-  void on_save() { unsaved_.clear(); }
+  void on_save() { in_last_save_ = std::exchange(unsaved_, {}); }
   /// The reminders that have begun or ended since the last save began, by run.
   const std::map<std::uint64_t, ReminderBook::Key>& unsaved() const { return unsaved_; }
+  const std::map<std::uint64_t, ReminderBook::Key>& in_last_save() const { return in_last_save_; }
 
  private:
   bool repeats_successor(const std::string& name, const HandlerRun& by) const;
@@ -46,6 +47,7 @@ class DurableReminders {
   Saves& saves_;
   ReminderBook book_{};
   std::map<std::uint64_t, ReminderBook::Key> unsaved_{};
+  std::map<std::uint64_t, ReminderBook::Key> in_last_save_{};
   std::uint64_t last_id_;
   std::optional<ReminderBook::Key> held_{};
 };

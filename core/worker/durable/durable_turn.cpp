@@ -1,5 +1,6 @@
 #include "core/worker/durable/durable_turn.hpp"
 
+#include "core/api/error_text.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 
 namespace processhub::runtime {
@@ -50,6 +51,7 @@ DurableTurn::Opening DurableTurn::open(bool is_up, const std::atomic<bool>& is_s
   if (const auto* refusal = saves.refusal())
     return refusal->outcome == store::Outcome::erased && !saves.is_entity() ? Opening::erased
                                                                             : Opening::displaced;
+  if (saves.rejection() != nullptr) return Opening::rejected;
   if (has_ended_child() && !is_up) return Opening::had_ended;
   if (is_stopping) return Opening::run;
   if (phase_ == DurablePhase::claiming) return Opening::wait;
@@ -82,16 +84,24 @@ bool DurableTurn::takes_stored_work() const {
          !(expects_stop_until_ && limits_.clock->steady_now() < *expects_stop_until_);
 }
 
-/// A call that shares a save adds no load.
-Result<void> DurableTurn::admit_to_store(const protocol::PostedMessage& call) {
-  if (saves.has_changes() || is_passive() || call.until == Time() || call.kind() == MessageKind::stop)
-    return {};
-  const auto admitted = saves.store().admit(store::Work::save, call.until - limits_.clock->now());
+/// A call that shares a save adds nothing to the store's queue.
+Result<void> DurableTurn::admit_call(const protocol::PostedMessage& call, Time queued, bool is_last,
+                                     bool reads) {
+  if (is_passive() || call.until == Time() || call.kind() == MessageKind::stop) return {};
+  const auto now = limits_.clock->rough_now();
+  Result<void> admitted;
+  if (queued != Time() && !gate_.admits({queued, call.until, is_last}, now))
+    admitted =
+        Error{ErrorCode::overloaded,
+              "'" + saves.claim.id + "' gets more calls than it can handle: this one has waited " +
+                  std::to_string((now - queued) / std::chrono::milliseconds(1)) + " ms in its mailbox"};
+  else if (!reads && !saves.has_changes())
+    admitted = saves.store().admit(store::Work::save, call.until - now);
   if (admitted) return {};
   const auto& number = call.number;
   if (number && (number->of_a_life || messages.memory.look_up(*number) != CallMemory::Seen::never))
-    return {};                                                // it may have been handled
-  if (call.key && keys().is_looked_up(*call.key)) return {};  // it was admitted before
+    return {};  // it may have been handled
+  if (call.key && keys().find(*call.key) != nullptr) return {};
   return protocol::error_after_retry(number, admitted.error());
 }
 
@@ -128,6 +138,7 @@ void DurableTurn::undo_in_place(bool leaves_coroutines) {
   reminders.book() = std::move(transaction.snapshot->reminders);
   output.discard();
   if (transactions_) transactions_->discard_sent();
+  if (is_passing(error) && std::exchange(run.key_use, std::nullopt)) messages.keys->cancel(run.key);
   if (run.way == HandlerRun::Way::call) messages.answer(run, error);
   if (run.way == HandlerRun::Way::sent)
     run.reply_to&& error.answered ? end_sent(run, error)
@@ -149,6 +160,7 @@ void DurableTurn::discard_output() {
 void DurableTurn::describe_end(protocol::event::WorkerDown& down) const {
   describe_crash(down);
   down.has_erased_state = had_stored_state_ && saves.is_entity() && saves.is_saved();
+  down.is_released = saves.has_released() && is_inbox_idle();
   down.was_told_to_stop = was_told_to_stop;
   // The row of an entity without a state may be purged.
   if (!has_ended_child() && (recovered() || saves.has_saved())) down.revision = saves.done();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "core/worker/durable/durable_context.hpp"
+#include "core/worker/durable/mailbox_gate.hpp"
 
 namespace processhub::runtime {
 
@@ -30,6 +31,7 @@ class DurableTurn final : public DurableContext {
     wait,          ///< for the store
     displaced,     ///< the store has refused the activation
     erased,        ///< the same, because the child was stopped
+    rejected,      ///< the store will never take its last save
     had_ended,     ///< its record says that an earlier activation has ended the child
     needless,      ///< a doorbell has activated an entity that has no state and no message
     only_retries,  ///< a retry has activated an entity without a state, and must not begin a new one
@@ -38,6 +40,7 @@ class DurableTurn final : public DurableContext {
   void start();
   /// Takes the store's answers first. `type` is null if it is unknown.
   Opening open(bool is_up, const std::atomic<bool>& is_stopping, const WorkerClass* type);
+  const std::string& rejection() const { return *saves.rejection(); }
   /// Nothing: the message needs a worker.
   std::optional<Result<Bytes>> answer_to_retry(const protocol::effect::StartWorker::Cause& call,
                                                const WorkerClass* type) const;
@@ -50,8 +53,8 @@ class DurableTurn final : public DurableContext {
   bool takes_stored_work() const;
 
   // -- calls and casts
-  /// An error: the save of this call would come too late.
-  Result<void> admit_to_store(const protocol::PostedMessage& call);
+  /// An error: its answer would come too late, after its wait in the mailbox or that of its save.
+  Result<void> admit_call(const protocol::PostedMessage& call, Time queued, bool is_last, bool reads);
   bool must_look_up_key(const protocol::PostedMessage& call, const HandlerEntry* handler);
   void look_up_keys(const std::vector<KeyPtr>& names) { keys().look_up(names); }
   /// False: the message is a duplicate, and its caller gets the known answer.
@@ -107,6 +110,7 @@ class DurableTurn final : public DurableContext {
   std::uint64_t wall_clock() const;
   void keep_as_reminder(store::Message& message);
 
+  MailboxGate gate_{};
   int first_source_ = from_inbox;
   bool must_be_recreated_ = false;  ///< when no handler is suspended, whatever else is lost
   std::shared_ptr<const protocol::effect::StartWorker::Cause> cause_;  ///< until its object is constructed

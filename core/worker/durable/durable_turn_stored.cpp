@@ -96,7 +96,8 @@ bool DurableTurn::prepare_reminder(HandlerRun& run, const WorkerClass& type) {
 
 void DurableTurn::refuse(const HandlerRun& run, bool awaits_version) {
   if (run.way == HandlerRun::Way::sent)
-    return awaits_version ? transactions_->inbox.pause(*run.misfit) : transactions_->inbox.fail(*run.misfit);
+    return awaits_version ? transactions_->inbox.pause(*run.misfit)
+                          : transactions_->inbox.give_up(*run.misfit);
   saves.change();
   if (awaits_version) return reminders.book().skip(run.reminder, saves.now);
   reminders.book().fail(run.reminder, saves.now, *run.misfit);

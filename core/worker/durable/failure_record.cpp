@@ -14,11 +14,13 @@ FailureRecord::FailureRecord(Saves& saves, Failures failures, bool is_transactio
 
 void FailureRecord::write() {
   if (stage_ != Stage::awaits_save || saves_.is_under_way()) return;
-  const bool is_stored = saves_.refusal() == nullptr && saves_.done() == saves_.begun();
+  const bool is_stored =
+      saves_.refusal() == nullptr && (saves_.done() == saves_.begun() || failures_.is_rejection);
   stage_ = is_stored ? Stage::writing : Stage::not_written;
   if (!is_stored) return;
-  saves_.read([this](std::optional<Record> record, std::uint64_t /*revision*/) {
-    if (record) return amend(std::move(*record));
+  saves_.read([this](std::optional<Record> record, std::uint64_t revision) {
+    // A late copy of a rejected save may have been taken after all.
+    if (record && (!failures_.is_rejection || revision == saves_.done())) return amend(std::move(*record));
     stage_ = Stage::not_written;
   });
 }

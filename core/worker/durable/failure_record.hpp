@@ -29,6 +29,7 @@ class FailureRecord {
     std::string why{};  ///< for those reminders
     std::vector<store::Key> keys{};
     std::optional<AnsweredMessage> answered{};
+    bool is_rejection = false;  ///< they are those of a save that the store has rejected
   };
   FailureRecord(Saves& saves, Failures failures, bool is_transaction);
 

@@ -52,6 +52,7 @@ struct HandlerRun {
   }
   bool is_marked() const { return handler != nullptr && handler->transactional; }
   bool is_transaction() const { return way == Way::sent || is_marked(); }
+  bool is_suspect() const { return message != nullptr && message->is_suspect(); }
   bool answers_later() const { return handler != nullptr && handler->answers_later; }
   /// False: the run ends when its handler returns.
   bool ends_with_answer() const { return way == Way::call || is_transaction() || answers_later(); }

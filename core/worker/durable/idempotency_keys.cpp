@@ -29,13 +29,14 @@ Result<Bytes> IdempotencyKeys::Known::answer_to(const CallKey& key) const {
 void IdempotencyKeys::look_up(const std::vector<KeyPtr>& keys) {
   PH_CHECK(!is_reading_);
   std::erase_if(keys_, [this](const auto& one) { return !one.second || !is_needed(*one.second); });
-  store::ReadKeys read{saves_.claim.id};
+  store::ReadKeys read{saves_.claim.id, {}, filter_.limit_for_next_read()};
   for (const auto& key : keys)
     if (keys_.try_emplace(*key).second) read.names.push_back(*key);
   is_reading_ = true;
   saves_.ask(std::move(read), [this](const store::ReadKeys::Answer& answer) {
     is_reading_ = false;
     if (mutated(Mutation::forgets_keys)) return;
+    if (answer.hashes) filter_.load(*answer.hashes);
     for (const auto& row : answer.keys) keys_.at(row.key.name) = Known{row.key};
   });
 }
@@ -46,8 +47,9 @@ const IdempotencyKeys::Known* IdempotencyKeys::find(const KeyName& key) const {
 }
 
 void IdempotencyKeys::begin(const CallKey& key, Call call) {
-  const auto found = keys_.find(*key.name);
-  PH_CHECK(!is_reading_ && found != keys_.end() && !found->second && saves_.has_changes());
+  const auto [found, is_new] = keys_.try_emplace(*key.name);
+  PH_CHECK(!is_reading_ && (is_new ? filter_.lacks(*key.name) : !found->second) && saves_.has_changes());
+  filter_.add(*key.name);
   found->second = Known{{.request = key.request}, call, saves_.due()};
 }
 

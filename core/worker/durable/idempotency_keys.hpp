@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/worker/durable/key_filter.hpp"
 #include "core/worker/durable/saves.hpp"
 
 namespace processhub::runtime {
@@ -31,7 +32,9 @@ class IdempotencyKeys {
 
   IdempotencyKeys(Saves& saves, Duration retention) : saves_(saves), retention_(retention) {}
 
-  bool is_looked_up(const KeyName& key) const { return !is_reading_ && keys_.contains(key); }
+  bool is_looked_up(const KeyName& key) const {
+    return !is_reading_ && (keys_.contains(key) || filter_.lacks(key));
+  }
   /// The worker runs nothing until the store has answered.
   void look_up(const std::vector<KeyPtr>& keys);
   bool is_reading() const { return is_reading_; }
@@ -41,7 +44,7 @@ class IdempotencyKeys {
   /// Its handler is about to run. If a save comes before the answer, it stores the key as `unknown`.
   void begin(const CallKey& key, Call call);
   void answer(const CallKey& key, const Result<Bytes>& answer);
-  /// In the turn of begin(): the handler could not read the message, so the key stays free.
+  /// Before any save since begin(): the key stays free.
   void cancel(const CallKey& key) { keys_.at(*key.name).reset(); }
 
   /// For the save that begins now.
@@ -54,6 +57,7 @@ class IdempotencyKeys {
   Saves& saves_;
   const Duration retention_;
   std::map<KeyName, std::optional<Known>> keys_{};  ///< none: it is free
+  KeyFilter filter_{};
   bool is_reading_ = false;
 };
 

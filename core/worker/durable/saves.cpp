@@ -32,7 +32,7 @@ bool Saves::follow(std::uint64_t revision) {
 }
 
 std::optional<SteadyTime> Saves::next() const {
-  if (!has_changes() || under_way_ || refusal_) return std::nullopt;
+  if (!has_changes() || under_way_ || refusal_ || rejection_) return std::nullopt;
   return pause_ends_;
 }
 
@@ -49,6 +49,7 @@ void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) 
   change_ = Change::none;
   under_way_ = has_record_ = true;
   is_transaction_ = is_transaction;
+  releases_ = changes.releases;
   takes_messages_ = !changes.taken.empty();
   if (const auto size = changes.record->size(); size > kNeedsNoPause)
     pause_ends_ = time + std::chrono::duration_cast<SteadyTime::duration>(kPausePerByte * size);
@@ -58,6 +59,8 @@ void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) 
   auto save = request(++begun_, std::move(changes), is_transaction);
   with_short_delays_ = has_short_delays ? std::get<store::Commit>(save).changes : nullptr;
   store_->ask_any(std::move(save), [this, queue = tasks](store::Answer&& any) {
+    if (const auto* rejected = get_if<store::Rejected>(&any))
+      return queue->post([this, why = rejected->why] { on_rejected(why); });
     const auto answer = store::answer_to<store::Save>(any);
     if (answer.outcome == store::Outcome::done) return queue->run_or_post([this] { on_stored(); });
     queue->post([this, answer] { on_refused(answer); });
@@ -94,6 +97,12 @@ void Saves::on_refused(const store::Verdict& answer) {
   });
 }
 
+void Saves::on_rejected(const std::string& why) {
+  rejection_ = std::make_unique<const std::string>("the database rejects its save: " + why);
+  change();
+  end();
+}
+
 void Saves::end() {
   under_way_ = false;
   on_end_();
@@ -115,14 +124,14 @@ void Saves::read(std::function<void(std::optional<Record>, std::uint64_t)> then)
 }
 
 void Saves::amend(store::Changes changes, bool is_transaction, std::function<void(bool)> then) {
-  PH_CHECK(!under_way_ && done_ == begun_);
+  PH_CHECK(!under_way_ && (done_ == begun_ || rejection_));
   unreported_ = changes.record;
   const auto on_answer = [this, then = std::move(then)](store::Verdict answer) {
     const bool stored = answer.outcome == store::Outcome::done;
-    if (stored && reports_records) report({claim.uid, begun_ + 1, unreported_});
+    if (stored && reports_records) report({claim.uid, done_ + 1, unreported_});
     then(stored);
   };
-  const auto write = request(begun_ + 1, std::move(changes), is_transaction);
+  const auto write = request(done_ + 1, std::move(changes), is_transaction);
   is_transaction ? ask(std::get<store::Commit>(write), on_answer)
                  : ask(std::get<store::Save>(write), on_answer);
 }

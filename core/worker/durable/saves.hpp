@@ -82,6 +82,10 @@ class Saves {
   void refuse(const store::Verdict& answer) { refusal_ = std::make_unique<const store::Verdict>(answer); }
   /// The store's refusal that ends this activation; null: there is none.
   const store::Verdict* refusal() const { return refusal_.get(); }
+  /// Why the store will never take the save `begun()`. That ends this activation, too. Mostly null.
+  const std::string* rejection() const { return rejection_.get(); }
+  /// A save that frees the entity's row has been stored.
+  bool has_released() const { return releases_ && done_ == begun_; }
   /// The refusal means no loss: an operator has dropped a message that the save would have taken.
   bool was_message_dropped() const { return was_message_dropped_; }
 
@@ -91,6 +95,7 @@ class Saves {
   store::Request request(std::uint64_t revision, store::Changes changes, bool is_transaction) const;
   void on_stored();
   void on_refused(const store::Verdict& answer);
+  void on_rejected(const std::string& why);
   void end();
 
   const std::shared_ptr<store::Store> store_;
@@ -103,6 +108,7 @@ class Saves {
   bool under_way_ = false;
   bool is_transaction_ = false;  ///< the save under way
   bool takes_messages_ = false;  ///< the save under way
+  bool releases_ = false;        ///< the last save that has begun
   bool was_message_dropped_ = false;
   std::uint64_t begun_ = 0;
   std::uint64_t done_ = 0;
@@ -111,6 +117,7 @@ class Saves {
   store::Bookmark bookmark_{};
   SteadyTime pause_ends_{};
   std::unique_ptr<const store::Verdict> refusal_{};
+  std::unique_ptr<const std::string> rejection_{};
 };
 
 }  // namespace processhub::runtime

@@ -52,7 +52,8 @@ class SeenMessages {
       if (earlier != lives_.end() && number->number <= earlier->handled) return false;
     }
     auto& own = lives_.back();
-    number = boxed(protocol::CallNumber{own.life, ++own.handled, 0, false, true});
+    number = boxed(protocol::CallNumber{
+        .caller = own.life, .number = ++own.handled, .of_a_life = true, .is_suspect = message.is_suspect()});
     return true;
   }
 

@@ -47,6 +47,7 @@ inline Undo undo_of(const HandlerRun& run, const OtherWork& other) {
 /// False: the handler must begin from a saved state. That holds for a transaction that sends something before
 /// its save (a request, or its error), and if its undo would lose work or blame the wrong message.
 inline bool may_begin_handler(const HandlerRun& run, OtherWork other) {
+  if (run.is_suspect()) return !other.is_unsaved;
   if (!run.is_transaction() || !other.is_unsaved) return true;
   const bool is_sent = run.way == HandlerRun::Way::sent;
   if (run.answers_later() || (is_sent && other.has_failed_message)) return false;

@@ -47,6 +47,22 @@ TEST_CASE("keys: a handler's own error is the stored answer, also that of a tran
   });
 }
 
+TEST_CASE("keys: an error that invites a retry is not kept if it is undone, and otherwise kept as final") {
+  with_each_receiver([](Market& market, const std::string& id) {
+    market.outside.is_provider_down = true;
+    CHECK(market.call(id, AddWhole{5}, "whole").error().code == ph::ErrorCode::timeout);
+    CHECK(market.call(id, Add{5}, "plain").error().code == ph::ErrorCode::timeout);
+    // Another handler is suspended, so this one is undone in place.
+    market.cluster.begin_call("a", id, AddSlow{1}, ph::CallOptions());
+    CHECK(market.call(id, AddWhole{7}, "in place", "a").error().code == ph::ErrorCode::timeout);
+    market.outside.is_provider_down = false;
+    CHECK(market.call(id, AddWhole{7}, "in place", "a").value() == 7);
+    CHECK(market.call(id, AddWhole{5}, "whole").value() == 12);
+    const auto kept = market.call(id, Add{5}, "plain").error();
+    CHECK((kept.code == ph::ErrorCode::invalid && kept.reason == "timeout"));
+  });
+}
+
 TEST_CASE("keys: another message or body is refused") {
   with_each_receiver([](Market& market, const std::string& id) {
     REQUIRE(market.call(id, Add{5}, "k"));

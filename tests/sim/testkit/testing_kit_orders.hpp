@@ -33,6 +33,7 @@ struct Outside {
   int starts = 0;
   bool throws = false;
   bool declines = false;
+  bool is_provider_down = false;
   int surcharge = 0;  ///< makes the view depend on more than the state
 };
 
@@ -63,6 +64,7 @@ class Order : public ph::Worker {
   ph::Result<int> add(Add m) {
     ++outside_.runs;
     if (outside_.declines) return ph::Error::of("declined", "no credit");
+    if (outside_.is_provider_down) return ph::Error{ph::ErrorCode::timeout, "the provider is down"};
     order_.cents += m.cents;
     if (outside_.throws) throw std::runtime_error("a bug");
     return order_.cents;

@@ -38,9 +38,56 @@ Log dead_messages(const Flows& flows) {
 TEST_CASE("workflow waits: a cancel that was stored in time beats the timer") {
   Flows flows(nap);
   flows.begin();
-  REQUIRE(flows.send("a", "flow/1", Add{}));  // it has no handler, and holds the inbox for 31 s
-  REQUIRE(flows.send("a", "flow/1", ph::CancelWorkflow{}));
+  flows.add_front();
+  flows.crash("a");
+  for (int i = 0; i < 300; ++i) REQUIRE(flows.send("front", "flow/1", Note{}));
+  REQUIRE(flows.send("front", "flow/1", ph::CancelWorkflow{}));
+  flows.run_for(1min);
+  flows.restart("a");
   CHECK(flows.result() == "cancelled");
+}
+
+TEST_CASE("workflow waits: a sent message that does not fit delays no sleep") {
+  Flows flows(nap);
+  flows.begin();
+  REQUIRE(flows.send("a", "flow/1", Add{}));
+  CHECK((flows.result("flow/1", 10s) == "charged" && dead_messages(flows) == Log{"add"}));
+}
+
+TEST_CASE("workflow waits: the winner of first_of is used up, also if only its index is read") {
+  for (const bool replays : {false, true}) {
+    Flows flows(
+        [](ph::Steps& steps) -> Text {
+          std::string winners;
+          for (int round = 0; round < 2; ++round) {
+            const auto note = steps.receive<Note>("note");
+            const auto limit = steps.sleep("limit", 10s);
+            winners += std::to_string(co_await steps.first_of("race", note, limit));
+          }
+          co_return winners;
+        },
+        {}, replays);
+    flows.begin();
+    REQUIRE(flows.send("a", "flow/1", Note{}));
+    CHECK(flows.result() == "01");
+    flows.run_for(5s);
+    CHECK(flows.dead_letters().empty());
+  }
+}
+
+TEST_CASE("workflow waits: a cancellable call passes each cancel on") {
+  Flows flows([](ph::Steps& steps) -> Text {
+    if (steps.id() == "flow/1")
+      co_return co_await steps.call("child", "flow/2", Begin{}, {.cancellable = true});
+    (void)co_await steps.sleep("work", 1h);
+    co_return (co_await steps.sleep("undo", 1h)).error();
+  });
+  flows.begin();
+  for (int i = 0; i < 2; ++i) {
+    REQUIRE(flows.call("a", "flow/1", ph::CancelWorkflow{}));
+    flows.run_for(2s);
+  }
+  CHECK(flows.result("flow/1", 1s) == "cancelled");
 }
 
 TEST_CASE("workflow waits: a message that was stored after the deadline does not delay it") {

@@ -170,6 +170,19 @@ TEST_CASE("workflows: an id is used once until `keep` has passed, and a late ans
   CHECK(flows.result() == "second");
 }
 
+TEST_CASE("workflows: an ended one is dormant at once, and the `keep` of the running program erases it") {
+  const Function done = [](ph::Steps& /*steps*/) -> Text { co_return "done"; };
+  Flows flows(done, {.keep = 10s});
+  CHECK(flows.result() == "done");
+  flows.run_for(100ms);
+  CHECK(flows.runs_on("flow/1").empty());
+  flows.deploy(done, {.keep = 1min});
+  flows.run_for(30s);
+  CHECK(flows.stored_entities().size() == 1);
+  CHECK_FALSE(flows.run_until([&] { return !flows.runs_on("flow/1").empty(); }, 1min));
+  CHECK(flows.stored_entities().empty());
+}
+
 TEST_CASE("workflows: a waiting one is dormant, and its callers follow it without delaying a move") {
   Flows flows(await_note);
   for (const auto* node : {"b", "c"}) flows.add_node(node);
