@@ -19,6 +19,9 @@ struct Transfer {
 struct Refill {
   PROCESSHUB_FIELDS()
 };
+struct Pay {
+  PROCESSHUB_FIELDS()
+};
 /// Writes `count` entries from `first` on.
 struct Stock {
   std::uint64_t first = 0;
@@ -30,6 +33,7 @@ class Purse : public Worker {
  public:
   static void handlers(Handlers<Purse>& h) {
     h.on<&Purse::transfer>().on<&Purse::credit>().on<&Purse::look>().on<&Purse::refill>();
+    h.on<&Purse::pay>(transactional);
   }
   std::int64_t& state() { return cents_; }
 
@@ -46,6 +50,11 @@ class Purse : public Worker {
   Echoed refill(const Refill& /*unused*/) {
     ++cents_;
     return {};
+  }
+  /// It could fail, so each call takes a save of its own.
+  Result<Echoed> pay(const Pay& /*unused*/) {
+    --cents_;
+    return Echoed{};
   }
   Echoed look(const Look& /*unused*/) const { return {std::to_string(cents_)}; }
   std::int64_t cents_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "processhub/workflow.hpp"
 #include "tools/hub-bench/measure/bench_entities.hpp"
 
 namespace processhub::hub_bench {
@@ -80,12 +81,20 @@ std::string book_id(bool durable, std::size_t number) {
 
 std::string busy_id(std::size_t number) { return "w-" + std::to_string(number); }
 
+struct Chore {
+  Flow<Echoed> run(Steps& steps, Refill /*input*/) const {
+    for (int step = 0; step < 3; ++step) (co_await steps.run("step", [] { return 1; })).value();
+    co_return Echoed{};
+  }
+};
+
 WorkerTypes bench_types() {
   WorkerTypes types;
   types.add<IdleWorker>("idle").add<BusyWorker>("busy").add<Book>("book");
   types.entity<Purse>("purse", {.durable = true, .idle = std::chrono::hours(1)})
       .entity<Invoice>("invoice", {.durable = true, .idle = std::chrono::hours(1)})
-      .entity<Shelf>("shelf", {.durable = true});
+      .entity<Shelf>("shelf", {.durable = true})
+      .workflow<Chore>("chore");
   return types;
 }
 

@@ -190,15 +190,26 @@ Json NodeProgram::shelves(const Json& command) {
   return {{"ms", 1e3 * static_cast<double>(count) / pipeline(count, count, call)}};
 }
 
-/// {factor, seconds}: each call goes to a new entity. They come at a fixed rate, whether or not they are
-/// answered, and only the answers within that time count.
+/// {work, factor, seconds}: calls come at a fixed rate, whether or not they are answered, and only the
+/// answers within that time count.
 Json NodeProgram::overload(const Json& command) {
+  constexpr std::uint64_t kActive = 5'000;
+  const std::string work = command.at("work");
   std::uint64_t next = 0;
-  const auto call = [&] { return hub_->call<Echoed>(purse_id(next++), Refill{}, std::chrono::seconds(5)); };
+  const auto call = [&] {
+    const auto number = next++;
+    if (work == "new") return hub_->call<Echoed>(purse_id(number), Refill{});
+    if (work == "workflows") return hub_->call<Echoed>("chore/" + std::to_string(number), Refill{});
+    if (work != "keyed") return hub_->call<Echoed>(purse_id(work == "hot" ? 0 : number % kActive), Pay{});
+    return hub_->call<Echoed>(purse_id(number % kActive), Refill{},
+                              {.idempotency_key = std::to_string(number)});
+  };
   const auto seconds_since = [](std::int64_t since) { return static_cast<double>(now_ns() - since) / 1e9; };
   pipeline(1, 1, call);
+  if (work == "keyed" || work == "transactional") pipeline(kActive, kEntityCalls, call);
   const auto normal_latency = 1 / pipeline(100, 1, call);
-  const auto capacity = pipeline(5'000, kEntityCalls, call);
+  const std::uint64_t in_flight = work == "hot" || work == "workflows" ? 200 : kEntityCalls;
+  const auto capacity = pipeline(5 * in_flight, in_flight, call);
   const double rate = capacity * command.at("factor").get<double>();
   const double seconds = command.at("seconds");
   const auto answered = std::make_shared<std::atomic<std::uint64_t>>(0);
