@@ -157,6 +157,18 @@ def later(page, node, desk):
     desk.run(ASKS + 'hubctl --timeout 2m wait --stable')
 
 
+def several_nodes(nodes, desk):
+    print('-- three nodes on each server, as capacity.md says', flush=True)
+    blocks = FENCE.findall((PAGES / 'capacity.md').read_text(encoding='utf-8'))
+    for node in nodes:
+        node.run(next(block for block in blocks if 'systemctl' in block))
+    desk.run(ASKS + 'hubctl --timeout 2m wait --stable')
+    assert desk.run(ASKS + 'hubctl nodes').count(' up ') == 9
+    nodes[0].run("systemctl stop 'processhub@*'")
+    totals = desk.run(ASKS + """for i in $(seq 50 99); do hubctl call till-$i add '{"by": 1}'; done""")
+    assert re.findall(r'\d+', totals) == ['3'] * 50, f'states were lost: {totals}'
+
+
 def follow(debian):
     page = Page()
     with tempfile.TemporaryDirectory(prefix='production-', dir=debian.parent) as work:
@@ -171,6 +183,7 @@ def follow(debian):
                 back_up(page, nodes, desk, db)
                 upgrade(page, nodes, desk)
                 later(page, nodes[1], desk)
+                several_nodes(nodes, desk)
             except AssertionError:
                 for node in nodes:
                     print(node.attempt(f'journalctl -u {UNIT} -n 15').stdout)
