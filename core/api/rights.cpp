@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/text/strings.hpp"
+#include "processhub/entity.hpp"
 #include "processhub/topic.hpp"
 
 namespace processhub {
@@ -78,6 +79,22 @@ Result<void> check_user(const std::vector<UserEntry>& entries, std::string_view 
   return {};
 }
 
+Result<Rights> with_user(Rights rights, std::string_view user) {
+  for (const auto& good : {check_user(user_entries(rights.whole_ids, rights.ids), user, "/ "),
+                           check_user(user_entries(rights.topics, {}), user, "*>")})
+    if (!good) return good.error();
+  for (auto* entries : {&rights.ids, &rights.whole_ids, &rights.topics})
+    for (auto& entry : *entries)
+      if (const auto at = entry.find(kUserPlaceholder); at != std::string::npos)
+        entry.replace(at, kUserPlaceholder.size(), user);
+  // With `carts.{user}`, the name "ada." would cover the topic of ada.
+  for (const auto& pattern : rights.topics)
+    if (const auto good = check_topic_pattern(pattern); !good)
+      return {ErrorCode::refused,
+              "the user name '" + shortened(user) + "' cannot stand for {user}: " + good.error().message};
+  return rights;
+}
+
 std::string credential_of(const Principal& who) {
   return "the " + std::string(to_string(who.credential)) + " '" + who.key + "'";
 }
@@ -112,19 +129,15 @@ bool Rights::may_send(std::string_view message) const {
 }
 
 Result<Rights> Rights::for_user(std::string_view user) const {
-  auto out = *this;
-  for (const auto& good : {check_user(user_entries(whole_ids, ids), user, "/ "),
-                           check_user(user_entries(topics, {}), user, "*>")})
-    if (!good) return good.error();
-  for (auto* entries : {&out.ids, &out.whole_ids, &out.topics})
-    for (auto& entry : *entries)
-      if (const auto at = entry.find(kUserPlaceholder); at != std::string::npos)
-        entry.replace(at, kUserPlaceholder.size(), user);
-  // With `carts.{user}`, the name "ada." would cover the topic of ada.
-  for (const auto& pattern : out.topics)
-    if (const auto good = check_topic_pattern(pattern); !good)
-      return {ErrorCode::refused,
-              "the user name '" + shortened(user) + "' cannot stand for {user}: " + good.error().message};
+  const auto key = escape_key(user);
+  auto out = with_user(*this, key);
+  // The name itself counts too, unless it is the key of a user.
+  if (escape_key(unescape_key(user)) == user) return out;
+  const auto plain = with_user(*this, user);
+  if (!out || !plain) return out ? out : plain;
+  for (const auto list : {&Rights::ids, &Rights::whole_ids, &Rights::topics})
+    for (const auto& entry : *plain.*list)
+      if (std::ranges::count(*out.*list, entry) == 0) (*out.*list).push_back(entry);
   return out;
 }
 

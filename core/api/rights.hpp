@@ -47,7 +47,8 @@ struct Rights {
   bool reaches_all() const { return ids.empty() && whole_ids.empty(); }
   bool reaches(std::string_view id) const;
   bool may_send(std::string_view message) const;
-  /// Replaces each kUserPlaceholder. A name that would then reach what belongs to other users is refused.
+  /// Replaces each kUserPlaceholder with escape_key() of the name, and with the name itself. A form that
+  /// would reach what belongs to other users is left out; if both would, the name is refused.
   Result<Rights> for_user(std::string_view user) const;
   friend bool operator==(const Rights&, const Rights&) = default;
 };

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/config/rights_text.hpp"
+#include "processhub/entity.hpp"
 
 namespace rights_test {
 
@@ -93,18 +94,24 @@ TEST_CASE("rights: a subscription must stay within the listed topics") {
 TEST_CASE("rights: no name lets a user reach what another user reaches") {
   const auto shared =
       config::read_rights({"call", "cart/{user}, cart/{user}/*, order/{user}-*", {}, "to.{user}.>", true});
-  const std::array names{"a", "ab", "a/b", "a-b", "a.b", "*", ">", "a*", "{user}", "A"};
+  const std::array names{"a",  "ab",     "a/b", "a-b", "a.b",   "*",     ">",
+                         "a*", "{user}", "A",   "a|b", "a%7Cb", "a%7cb", "%"};
   for (const std::string name : names) {
     const auto rights = shared.value().for_user(name);
-    CHECK(rights.ok() == (name.find_first_of("/-.*>") == std::string::npos));
+    CHECK(rights.ok() == (name.find_first_of("-.") == std::string::npos));
     for (const std::string other : names) {
       if (!rights || !shared->for_user(other)) continue;
-      for (const auto& id : {"cart/" + other, "cart/" + other + "/x", "order/" + other + "-1"})
+      const auto key = escape_key(other);
+      for (const auto& id : {"cart/" + key, "cart/" + key + "/x", "order/" + key + "-1"})
         CHECK_MESSAGE(rights->reaches(id) == (name == other), name, " and ", id);
-      CHECK(!topic_refusal({"web", {}, *rights}, Right::subscribe, "it", "to." + other + ".x") ==
+      CHECK(!topic_refusal({"web", {}, *rights}, Right::subscribe, "it", "to." + key + ".x") ==
             (name == other));
+      CHECK((name == other || !rights->reaches("cart/" + other) || other == escape_key(name) ||
+             other == "a/b"));
     }
   }
+  CHECK(shared->for_user("a|b")->reaches("cart/a|b"));
+  CHECK_FALSE(shared->for_user("a/b")->reaches("cart/a/b"));
 }
 
 TEST_CASE("rights: a name cannot lead from one entry into another") {
@@ -127,15 +134,17 @@ TEST_CASE("rights: no two accepted names share a topic or an id") {
   names.erase(names.begin());
   for (const std::string end : {"", ".x"}) {
     const auto shared = config::read_rights({"call", "cart/{user}", {}, "to.{user}" + end, true});
-    CHECK((shared.value().for_user("a") && !shared->for_user("a.") && !shared->for_user("a a")));
+    CHECK((shared.value().for_user("a") && !shared->for_user("a.")));
     auto accepted = names;
     std::erase_if(accepted, [&](const auto& name) { return !shared->for_user(name); });
     for (const auto& name : accepted) {
       const Principal who{"web", {}, *shared->for_user(name)};
       for (const auto& other : accepted) {
-        const bool subscribes = !topic_refusal(who, Right::subscribe, "it", ("to." + other).append(end));
+        const bool subscribes =
+            !topic_refusal(who, Right::subscribe, "it", ("to." + escape_key(other)).append(end));
         CHECK_MESSAGE(subscribes == (name == other), name, " and ", other);
-        CHECK_MESSAGE(who.rights.reaches("cart/" + other) == (name == other), name, " and ", other);
+        CHECK_MESSAGE(who.rights.reaches("cart/" + escape_key(other)) == (name == other), name, " and ",
+                      other);
       }
     }
   }
