@@ -190,6 +190,8 @@ const std::array kHubOptions{
            "how many connections the gateway keeps open, event streams included", 1},
     Option{"gateway_rate", &H::gateway_rate, Unit::count,
            "requests a second that the gateway accepts for each token, or each address; 0: no limit"},
+    Option{"gateway_stream_age", &H::gateway_stream_age, Unit::duration,
+           "an event stream ends at this age, so that a proxy checks its user again; 0: never"},
     Option{"otlp_endpoint", &H::otlp_endpoint, Unit::text,
            "URL of an OpenTelemetry collector for OTLP over HTTP, such as http://127.0.0.1:4318"},
     Option{"trace_sample", &H::trace_sample, Unit::number,

@@ -81,7 +81,10 @@ std::optional<std::string> Exchange::next(const std::string& kind, std::chrono::
   const auto deadline = std::chrono::steady_clock::now() + limit;
   const auto begin = kind.empty() ? "data: " : "event: " + kind + "\ndata: ";
   while (true) {
-    const auto at = buffer_.find(begin);
+    auto at = buffer_.find(begin);
+    while (kind.empty() && at != std::string::npos &&
+           std::string_view(buffer_).substr(0, at).ends_with("position\n"))
+      at = buffer_.find(begin, at + 1);
     const auto end = at == std::string::npos ? at : buffer_.find("\n\n", at);
     if (end != std::string::npos) {
       auto data = buffer_.substr(at + begin.size(), end - at - begin.size());

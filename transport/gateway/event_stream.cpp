@@ -2,11 +2,13 @@
 
 namespace processhub::gateway {
 
-/// A page that creates a new EventSource cannot set the header. Once it reconnects, the header is newer.
+/// A page that creates a new EventSource cannot set the header. Once it reconnects, the header is newer,
+/// and so is the parameter that polyfills send in its place.
 EventStream::EventStream(ExchangePtr exchange) : exchange_(std::move(exchange)) {
   exchange_->write("retry: 1000\n\n");
   auto last = exchange_->connection.header("Last-Event-ID");
-  if (last.empty()) last = exchange_->connection.parameter("last_event_id");
+  for (const char* name : {"lastEventId", "last_event_id"})
+    if (last.empty()) last = exchange_->connection.parameter(name);
   if (last.empty()) return;
   if (auto id = EventId::parse(last))
     reader = protocol::TopicReader(std::move(*id));
@@ -28,7 +30,7 @@ bool EventStream::write(std::string_view events) {
 }
 
 void EventStream::write_id(std::string_view id) {
-  if (write("id: " + std::string(id) + "\n\n")) needs_id = false;
+  if (write("event: position\n" + event("{}", id))) needs_id = false;
 }
 
 void EventStream::end() {

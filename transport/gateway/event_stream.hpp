@@ -2,11 +2,13 @@
 // how many. Its owner locks.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "core/protocol/topics/topic_reader.hpp"
 #include "transport/gateway/exchange.hpp"
 
@@ -22,10 +24,13 @@ class EventStream {
 
   Exchange& exchange() const { return *exchange_; }
   bool has_ended() const { return has_ended_; }
+  std::chrono::milliseconds age() const {
+    return std::chrono::floor<std::chrono::milliseconds>(boot_now() - began_);
+  }
   void add_missed(std::uint64_t count) { missed_ += count; }
   /// Reports what was missed, and then writes the events. False: the reader is too slow, or has left.
   bool write(std::string_view events);
-  /// Without an event. A browser remembers it all the same.
+  /// As the event `position`, because Firefox drops an id that comes without data.
   void write_id(std::string_view id);
   void end();
 
@@ -35,6 +40,7 @@ class EventStream {
 
  private:
   const ExchangePtr exchange_;
+  const Time began_ = boot_now();
   std::uint64_t missed_ = 0;  ///< not yet reported
   bool has_ended_ = false;
 };

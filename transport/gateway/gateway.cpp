@@ -62,6 +62,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       : hub_(hub),
         url_((files.certificate ? "https://" : "http://") +
              config.gateway.substr(0, config.gateway.rfind(':') + 1) + std::to_string(http::port_of(socket))),
+        stream_age_(config.gateway_stream_age),
         json_(*hub.worker_types(), config),
         openapi_(openapi_document(*hub.worker_types(), config, json_.lossless_types())),
         access_(config, std::move(files.tokens), hub.log()),
@@ -163,7 +164,10 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
          !never.wait_for(lock, stop, std::chrono::seconds(1), [&] { return stop.stop_requested(); });
          ++ticks) {
       if (access_.tick())
-        feeds_.end_if([this](const Exchange& stream) { return access_.has_stale_token(stream); });
+        feeds_.end_if(
+            [this](const EventStream& stream) { return access_.has_stale_token(stream.exchange()); });
+      if (stream_age_.count() != 0)
+        feeds_.end_if([this](const EventStream& stream) { return stream.age() >= stream_age_; });
       if (certificate_) certificate_->reload(hub_.log());
       feeds_.tick(ticks % kTicksOfHeartbeat == 0);
     }
@@ -171,6 +175,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
 
   Hub::Impl& hub_;
   const std::string url_;
+  const std::chrono::milliseconds stream_age_;
   JsonMapping json_;
   const std::string openapi_;
   Access access_;

@@ -159,11 +159,11 @@ void TopicFeeds::tick(bool with_heartbeats) {
 
 // -- the end
 
-void TopicFeeds::end_if(const std::function<bool(const Exchange&)>& condition) {
+void TopicFeeds::end_if(const std::function<bool(const EventStream&)>& condition) {
   const LockGuard lock(mutex_);
   for (auto& [pattern, feed] : feeds_) {
     for (const auto& stream : feed.streams)
-      if (condition(stream->exchange())) stream->end();
+      if (condition(*stream)) stream->end();
     std::erase_if(feed.streams, std::mem_fn(&EventStream::has_ended));
   }
 }

@@ -29,7 +29,7 @@ class TopicFeeds {
   /// Once a second. `with_heartbeats`: a suspended connection shows only after a write that its reader has
   /// left.
   void tick(bool with_heartbeats);
-  void end_if(const std::function<bool(const Exchange&)>& condition);
+  void end_if(const std::function<bool(const EventStream&)>& condition);
   /// Waits so long for the latest position, which each stream gets as its last id.
   void end_all(std::chrono::milliseconds patience);
   std::size_t streams() const;

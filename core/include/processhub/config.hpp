@@ -165,6 +165,7 @@ struct HubConfig {
   std::string gateway_json = "plain";   ///< or "lossless", in which every value can be sent back unchanged
   /// This node's copy of the ordinary children, which restart from it after all nodes were down; empty: none.
   std::string registry_file{};
+  ms gateway_stream_age{0};  ///< an event stream ends at this age, and its reader reconnects; 0: never
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

@@ -112,7 +112,7 @@ class ConnectionsTest(OrdersTest):
             self.assertEqual('gateway_tokens' in self.doctor(), is_broken)
             self.assertEqual(self.metric('token_file_broken'), is_broken)
         self.http('POST', 'call/room/lobby/say', {'key': '1', 'name': 'ada', 'text': 'hello'}, token='k')
-        self.assertTrue(any(line.startswith(b'data:') for line in streams['k']))
+        self.assertTrue(any(line.startswith(b'data: {"body') for line in streams['k']))
         self.tokens(k='')
         eventually(lambda: 'gateway_tokens' not in self.doctor())
 

@@ -34,7 +34,11 @@ async function shop(user) {
 class SignIn(http.server.BaseHTTPRequestHandler):
     """Stands for oauth2-proxy."""
 
+    is_down = False
+
     def do_GET(self):
+        if self.is_down:
+            return
         user = {'session=1': 'ada', 'session=2': 'bob'}.get(self.headers['Cookie'])
         self.send_response(202 if user else 401)
         self.send_header('X-Auth-Request-User', user or '')
@@ -101,6 +105,16 @@ class UsersTest(BehindNginx):
         tab.wait('missed.length === 1', 30)
         self.fetch('ada', 'call/cart/ada/add?timeout=20s', method='POST')
         tab.wait('events.at(-1) === 2')
+
+    def test_a_stream_outlives_the_sign_in_service(self):
+        tab = self.tabs['ada']
+        SignIn.is_down = True
+        self.addCleanup(setattr, SignIn, 'is_down', False)
+        tab.value('listen("ada"); window.errors = 0; stream.onerror = () => ++errors; 0')
+        tab.wait('errors > 1')
+        SignIn.is_down = False
+        tab.value('stream.addEventListener("position", () => window.isBack = true)')
+        tab.wait('window.isBack')
 
     def test_nothing_fails_counts_twice_or_reaches_the_other_user(self):
         for user, tab in self.tabs.items():

@@ -57,4 +57,14 @@ TEST_CASE("event ids: each reads back as it was, and a damaged one is refused or
   CHECK_FALSE(EventId::parse(large.str()));
 }
 
+TEST_CASE("event streams: a quiet one gets its position as an event, and a polyfill resumes from it") {
+  Port port([](HubConfig& c) { c.gateway_stream_age = std::chrono::seconds(1); });
+  Exchange quiet(port.number, "GET /v1/topics/news");
+  REQUIRE(quiet.next("position") == "{}");
+  CHECK(port.reaches("processhub_gateway_streams", 0));  // at its age
+  REQUIRE(port.hub->publish_raw("news", "numbers", encode(std::vector{7}), {.reliable = true}));
+  Exchange again(port.number, "GET /v1/topics/news?last_event_id=old&lastEventId=" + quiet.last_event_id());
+  CHECK(total_in(again.next("")) == 7);
+}
+
 }  // namespace processhub::hub_test::event_stream_test
