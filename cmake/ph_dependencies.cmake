@@ -23,6 +23,9 @@ endfunction()
 ph_pkg_config_library(ph_dep_zmq libzmq zmq.h)
 ph_pkg_config_library(ph_dep_xxhash libxxhash xxhash.h)
 ph_pkg_config_library(ph_dep_sqlite sqlite3 sqlite3.h)
+if(sqlite3_VERSION VERSION_LESS 3.38)
+  message(FATAL_ERROR "ProcessHub needs SQLite 3.38 or later, not ${sqlite3_VERSION}")
+endif()
 
 # ph_loaded_library(<target> <module> <header> <package> <option>...): a library that core/base/shared_library.hpp loads
 # at run time. It is needed if one of the options is on. <target> has its headers, and its file name as the macro

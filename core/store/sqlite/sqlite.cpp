@@ -5,6 +5,9 @@
 namespace processhub::store {
 
 Sqlite::Sqlite(const std::string& path, int mode) {
+  if (sqlite3_libversion_number() < 3'038'000)  // the first with built-in JSON functions and `->>`
+    throw SqliteError(SQLITE_ERROR,
+                      std::string("SQLite 3.38 or later is needed, not ") + sqlite3_libversion());
   sqlite3* db = nullptr;
   const int code = sqlite3_open_v2(path.c_str(), &db, mode | SQLITE_OPEN_NOMUTEX, nullptr);
   db_.reset(db);
