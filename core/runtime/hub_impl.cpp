@@ -318,11 +318,19 @@ Metrics Hub::Impl::metrics() const {
         {*cluster, of.stats(), of.meters(), of.worker_counters(), of.load(), of.commands_waiting(),
          of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt,
          of.workers()->figures().read(), gateway_ ? gateway_->load() : runtime::GatewayLoad(),
-         spans_ ? spans_->counts() : SpanCounts(), thread_times_.read()});
+         spans_ ? spans_->counts() : SpanCounts(), thread_times_.read(),
+         of.workers()->figures().read_types()});
   }
   metrics.node = of.id();
   metrics.hub_id = hub_id_;
   return metrics;
+}
+
+std::vector<runtime::RecentFailures> Hub::Impl::recent_failures() const {
+  const auto& workers = node().workers();
+  auto all = workers->figures().recent_failures(workers->executor().rough_now());
+  if (gateway_) std::ranges::move(gateway_->recent_failures(), std::back_inserter(all));
+  return all;
 }
 
 std::vector<protocol::Concern> Hub::Impl::concerns() const {

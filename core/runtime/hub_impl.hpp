@@ -89,6 +89,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const WorkerTypes* worker_types() const override { return types_.get(); }
   const std::vector<std::string>& masked() const override { return masked_; }
   std::vector<protocol::Concern> concerns() const override;
+  std::vector<runtime::RecentFailures> recent_failures() const override;
   void note_change(runtime::Change change) override;
   void note_refused(const Principal& who, const Error& why) override;
 

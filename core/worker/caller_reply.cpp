@@ -13,7 +13,8 @@ void CallerReply::finish(Result<Bytes> answer) {
   if (!answer && answer.error().code == ErrorCode::no_reply && std::uncaught_exceptions() > 0) {
     answer = Error{ErrorCode::worker_crashed, "the handler threw"};
   }
-  if (!answer && figures_ != nullptr) figures_->note_error();
+  if (!answer && figures_ != nullptr)
+    figures_->note_error(answer.error(), cell->services().executor().rough_now());
   const auto held = held_at_.load(std::memory_order_relaxed);
   const auto* error = answer ? nullptr : &answer.error();
   if (timing_) [[unlikely]]

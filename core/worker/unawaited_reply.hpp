@@ -36,7 +36,7 @@ class UnawaitedReply final : public ReplySink {
     std::optional<Error> error;
     if (!answer && (answer.error().answered || answer.error().code != ErrorCode::no_reply)) {
       error = answer.error();
-      measured_.figures.note_error();
+      measured_.figures.note_error(*error, cell_->services().executor().rough_now());
       report_failure(*cell_, way_, handler_.name, *error);
     }
     const bool is_dropped = !answer && !error;

@@ -187,6 +187,8 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   const bool is_bystander = loss && !loss->is_suspect;
   if (is_bystander && ending.exit == protocol::WorkerExit::start_failed)
     ending.exit = protocol::WorkerExit::crashed;
+  if (ending.exit == protocol::WorkerExit::start_failed && cell_->setup().figures != nullptr)
+    cell_->setup().figures->note_failed_start(ending.why, engine_.executor().rough_now());
   if (save_for_next_activation(ending) == Step::given_up) return come_back_late();
   auto& activity = *cell_->activity();
   const bool was_closed = durable != nullptr && durable->closed();

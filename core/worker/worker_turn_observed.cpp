@@ -41,7 +41,10 @@ MessageTiming WorkerTurn::begin_timing(Sampler& sampler, const protocol::PostedM
 /// UnawaitedReply ends the timing of a handler that answers later.
 void WorkerTurn::end_cast(const Measured& cast, const HandlerEntry* handler, bool returned,
                           const std::optional<Error>& refused) {
-  if (!returned || refused) cast.figures.note_error();
+  if (!returned || refused) [[unlikely]]
+    cast.figures.note_error(
+        returned ? *refused : Error{ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_},
+        engine_.executor().rough_now());
   if (handler != nullptr && handler->answers_later) return;
   if (returned && !refused && !cast.timing) [[likely]]
     return cast.rough.end(*cell_, cast.figures, {}, nullptr);

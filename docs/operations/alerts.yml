@@ -97,6 +97,35 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: over 5 % of the calls from {{ $labels.node }} fail"
           action: "the label result of processhub_calls_total has the error codes"
+      - alert: ProcessHubTypeFails
+        expr: >-
+          sum by (hub, type) (rate({__name__=~"processhub_(message_errors|failed_starts)_total"}[2m]))
+          > 0.5 * sum by (hub, type) (rate({__name__=~"processhub_(message_handled|failed_starts)_total"}[2m]))
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: over half of the messages and starts of the type {{ $labels.type }} fail"
+          action: "zmq-monitor doctor shows the commonest error"
+      - alert: ProcessHubWorkflowsFail
+        expr: >-
+          sum by (hub, type) (rate(processhub_workflows_ended_total{status="failed"}[2m]))
+          > 0.5 * sum by (hub, type) (rate(processhub_workflows_ended_total[2m]))
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: over half of the workflows of the type {{ $labels.type }} fail"
+          action: "zmq-monitor doctor shows the commonest error"
+      - alert: ProcessHubGatewayFails
+        expr: >-
+          sum by (hub, status) (rate(processhub_gateway_responses_total{status=~"5.."}[2m]))
+          > on (hub) group_left 0.1 * sum by (hub) (rate(processhub_gateway_responses_total[2m]))
+          or sum by (hub, status) (rate(processhub_gateway_responses_total{status=~"4.."}[2m]))
+          > on (hub) group_left 0.8 * sum by (hub) (rate(processhub_gateway_responses_total[2m]))
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: many HTTP requests get the status {{ $labels.status }}"
+          action: "zmq-monitor doctor shows the commonest error"
       - alert: ProcessHubStoreSilent
         expr: processhub_store_wait_seconds > 5
         for: 30s

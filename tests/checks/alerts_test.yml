@@ -294,3 +294,35 @@ tests:
       - {expr: *firing, eval_time: 4m}
       - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubCollectorRefuses"}', value: 1}]}
       - {expr: *firing, eval_time: 15m}
+
+  - name: most starts of a type fail until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_failed_starts_total{hub="shop",node="a",type="cart"}', values: '0+60x10 600x9'}
+      - {series: 'processhub_message_handled_total{hub="shop",node="a",type="cart",message="get"}', values: '0+10x20'}
+      - {series: 'processhub_message_errors_total{hub="shop",node="a",type="cart",message="get"}', values: '0+1x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubTypeFails"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}
+
+  - name: most workflows of a type fail until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_workflows_ended_total{hub="shop",node="a",type="order",status="failed"}', values: '0+60x10 600x9'}
+      - {series: 'processhub_workflows_ended_total{hub="shop",node="a",type="order",status="completed"}', values: '0+10x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubWorkflowsFail"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}
+
+  - name: a proxy has an old token until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_gateway_responses_total{hub="shop",node="a",status="401"}', values: '0+60x10 600x9'}
+      - {series: 'processhub_gateway_responses_total{hub="shop",node="a",status="200"}', values: '0+10x20'}
+      - {series: 'processhub_gateway_responses_total{hub="shop",node="a",status="503"}', values: '0+1x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubGatewayFails"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}

@@ -27,6 +27,7 @@ struct Response {
   std::vector<std::pair<const char*, std::string>> headers{};
   bool is_stream = false;  ///< Exchange::write() supplies the body
   bool closes = false;     ///< the connection
+  std::string cause{};     ///< of a failure, without anything of the request
 };
 
 /// The suspended connections of a server. Its lock also guards their exchanges, which may outlive the server.

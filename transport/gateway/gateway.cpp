@@ -103,6 +103,9 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (certificate_) std::ranges::copy(certificate_->concerns(), std::back_inserter(all));
     return all;
   }
+  std::vector<runtime::RecentFailures> recent_failures() const override {
+    return server_.responses().recent_failures();
+  }
 
  private:
   std::optional<Response> refusal(Exchange& exchange) override { return access_.admit(exchange); }

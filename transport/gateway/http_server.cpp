@@ -127,11 +127,8 @@ void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
   const UniqueFd refused(socket);
   const auto response =
       problem({ErrorCode::overloaded, "the gateway has too many connections (gateway_connections)"});
-  {
-    const LockGuard lock(mutex_);
-    ++load_.responses[response.status];
-    ++load_.refused_connections;
-  }
+  responses_.note(response);
+  ++refused_connections_;
   concerns_.raise({.check = "gateway_full",
                    .text = "the gateway has refused a client, because all of its " +
                            std::to_string(options_.most_connections) + " connections were in use",
@@ -157,10 +154,7 @@ std::optional<Response> HttpServer::refusal(Exchange& exchange) {
 }
 
 bool HttpServer::queue(const ExchangePtr& exchange, const Response& response) {
-  {
-    const LockGuard lock(mutex_);
-    ++load_.responses[response.status];
-  }
+  responses_.note(response);
   const auto read = [exchange](char* into, std::size_t room) { return exchange->read_stream(into, room); };
   auto out = response.is_stream ? http::Outgoing(read) : http::Outgoing(response.body);
   // libmicrohttpd 0.9.75 would send the last chunk, which the client takes for the next response.
@@ -212,11 +206,10 @@ void HttpServer::close(std::chrono::milliseconds patience) {
 }
 
 runtime::GatewayLoad HttpServer::load() const {
-  const LockGuard lock(mutex_);
-  auto load = load_;
-  load.connections = connections_;
-  load.connection_limit = options_.most_connections;
-  return load;
+  return {.connections = connections_,
+          .responses = responses_.by_status(),
+          .connection_limit = options_.most_connections,
+          .refused_connections = refused_connections_};
 }
 
 }  // namespace processhub::gateway

@@ -12,6 +12,7 @@
 #include "transport/gateway/certificate.hpp"
 #include "transport/gateway/concerns.hpp"
 #include "transport/gateway/exchange.hpp"
+#include "transport/gateway/response_counts.hpp"
 #include "transport/http/listener.hpp"
 
 namespace processhub::gateway {
@@ -48,6 +49,7 @@ class HttpServer final : private http::Service {
   /// Waits for a last request on each open connection, and for the responses. One thread at a time.
   void close(std::chrono::milliseconds patience);
   runtime::GatewayLoad load() const;
+  const ResponseCounts& responses() const { return responses_; }
 
  private:
   using Deadline = std::chrono::steady_clock::time_point;
@@ -84,7 +86,8 @@ class HttpServer final : private http::Service {
   std::atomic<bool> is_refusing_{false};
   mutable Mutex mutex_{};
   std::condition_variable idle_{};
-  runtime::GatewayLoad load_ PH_GUARDED_BY(mutex_){};
+  ResponseCounts responses_{};
+  std::atomic<std::uint64_t> refused_connections_{0};
   UniqueFd socket_;
   http::Daemon daemon_;
   std::unique_ptr<http::Listener> listener_{};

@@ -54,6 +54,9 @@ Response problem(unsigned status, const Error& error) {
                                                       : "unknown"}};
   if (!error.reason.empty()) document["reason"] = error.reason;
   Response response{status, "application/problem+json", json_line(document) + '\n'};
+  response.cause = status == 401          ? error.message
+                   : error.reason.empty() ? std::string(to_string(error.code))
+                                          : storable_text(error.reason);
   if ((status == 429 || status == 503) && how == Delivered::no)
     response.headers.emplace_back("Retry-After", "1");
   return response;

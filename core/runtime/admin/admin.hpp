@@ -142,6 +142,7 @@
 #include "core/runtime/views/journal.hpp"
 #include "core/runtime/views/registry_view.hpp"
 #include "core/store/store.hpp"
+#include "core/worker/figures/failure_window.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hub.hpp"
@@ -171,6 +172,7 @@ class AdminHub : public HubPort {
   virtual const WorkerHost* workers() const { return nullptr; }
   /// For `doctor`: those of the parts around the node, such as the gateway.
   virtual std::vector<protocol::Concern> concerns() const { return {}; }
+  virtual std::vector<RecentFailures> recent_failures() const { return {}; }
   /// Null: this node does not have the type.
   const WorkerClass* worker_class(std::string_view type) const {
     return worker_types() != nullptr ? worker_types()->find(type).get() : nullptr;

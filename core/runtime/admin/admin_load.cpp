@@ -66,7 +66,15 @@ const WorkerHost& workers_of(const AdminAsked& r) {
 }  // namespace
 
 Json troubles_of_workers(const AdminHub& hub) {
-  Json out{{"stuck_workers", Json::array()}, {"hosts", Json::array()}};
+  Json out{{"stuck_workers", Json::array()}, {"hosts", Json::array()}, {"failures", Json::array()}};
+  for (const auto& one : hub.recent_failures())
+    out["failures"].push_back({{"of", one.of},
+                               {"name", one.name},
+                               {"failures", one.failures},
+                               {"faults", one.faults},
+                               {"attempts", one.attempts},
+                               {"ago_ms", one.ago / std::chrono::milliseconds(1)},
+                               {"commonest", one.commonest}});
   if (hub.workers() == nullptr) return out;
   auto& threads = hub.workers()->threads();
   for (const auto& one : threads.stuck())

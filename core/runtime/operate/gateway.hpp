@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/protocol/report.hpp"
+#include "core/worker/figures/failure_window.hpp"
 
 namespace processhub::runtime {
 
@@ -32,6 +33,7 @@ class Gateway {
   virtual GatewayLoad load() const = 0;
   /// For `doctor`.
   virtual std::vector<protocol::Concern> concerns() const = 0;
+  virtual std::vector<RecentFailures> recent_failures() const = 0;
 };
 
 }  // namespace processhub::runtime

@@ -283,6 +283,12 @@ void add_messages(Builder& b, const MetricSources& from) {
       &MessageTotals::handler);
   add(histogram, "message_store_seconds",
       "Wait of an answer for its save, by type and message; sampled at high rates", &MessageTotals::store);
+  b.begin(counter, "failed_starts_total", "Workers whose constructor, state or on_start has failed, by type");
+  for (const auto& one : from.types) b.add("type", one.type, one.failed_starts);
+  b.begin(counter, "workflows_ended_total", "Workflows that have ended on this node, by type and status");
+  for (const auto& one : from.types)
+    for (const auto& [status, count] : one.ended)
+      b.add(Labels{{"type", one.type}, {"status", std::string(status)}}, count);
 }
 
 void add_http(Builder& b, const MetricSources& from) {

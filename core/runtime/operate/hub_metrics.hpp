@@ -30,6 +30,7 @@ struct MetricSources {
   GatewayLoad gateway{};
   SpanCounts spans{};
   ThreadUses threads{};
+  std::vector<TypeTotals> types{};
 };
 
 /// Without node and hub.

@@ -12,6 +12,7 @@
 
 #include "core/base/mutex.hpp"
 #include "core/protocol/meters.hpp"
+#include "core/worker/figures/failure_window.hpp"
 #include "core/worker/figures/sampler.hpp"
 #include "processhub/worker.hpp"
 
@@ -38,6 +39,15 @@ struct MessageTotals {
   protocol::Histogram store{};
 };
 
+struct TypeTotals {
+  std::string type{};
+  std::uint64_t failed_starts = 0;
+  /// Of a workflow type, by status.
+  std::map<std::string_view, std::uint64_t> ended{};
+};
+
+class TypeFigures;
+
 class MessageFigures {
  public:
   /// Counts a message. `stripe`: any number that differs between threads.
@@ -46,13 +56,15 @@ class MessageFigures {
     own.handled.fetch_add(1, std::memory_order_relaxed);
     return own.sampler;
   }
-  void note_error() { errors_.fetch_add(1, std::memory_order_relaxed); }
+  [[gnu::cold]] void note_error(const Error& error, Time now);
+  std::uint64_t handled() const;
   void note(const Breakdown& times);
   MessageTotals read() const;
 
   // Set before the first message.
   std::string type{};
   std::string message{};
+  TypeFigures* owner = nullptr;
 
  private:
   struct alignas(64) Stripe {
@@ -78,9 +90,23 @@ class TypeFigures {
   }
   const std::vector<MessageFigures>& rows() const { return rows_; }
 
+  void note_failure(const Error& error, Time now);
+  void note_failed_start(std::string_view why, Time now);
+  /// `status`: a constant. `failure` is null unless the workflow has failed.
+  void note_workflow_end(std::string_view status, const Error* failure, Time now);
+  TypeTotals totals() const;
+  void add_recent_failures(Time now, std::vector<RecentFailures>& out) const;
+
  private:
+  std::uint64_t attempts() const PH_REQUIRES(mutex_);
+  std::uint64_t workflow_ends() const PH_REQUIRES(mutex_);
+
   const std::size_t last_;
   std::vector<MessageFigures> rows_;
+  mutable Mutex mutex_{};
+  TypeTotals totals_ PH_GUARDED_BY(mutex_);
+  FailureWindow failures_ PH_GUARDED_BY(mutex_){};
+  FailureWindow failed_workflows_ PH_GUARDED_BY(mutex_){};
 };
 
 class FigureTable {
@@ -91,6 +117,8 @@ class FigureTable {
   TypeFigures& of(const WorkerClass& type);
   /// The rows that have had a message.
   std::vector<MessageTotals> read() const;
+  std::vector<TypeTotals> read_types() const;
+  std::vector<RecentFailures> recent_failures(Time now) const;
 
  private:
   mutable Mutex mutex_{};

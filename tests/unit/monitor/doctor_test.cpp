@@ -355,4 +355,25 @@ TEST_CASE("doctor: lost messages are reported for a minute") {
   CHECK(checks(of).empty());
 }
 
+TEST_CASE("doctor: it judges by the share of failures, and refusals are never critical") {
+  auto of = well();
+  const auto judge = [&](const char* what, int failures, int faults, int ago_ms = 0) {
+    inside(of.now.nodes[1])["failures"] = {{{"of", what},
+                                            {"name", "cart"},
+                                            {"failures", failures},
+                                            {"faults", faults},
+                                            {"attempts", 100},
+                                            {"ago_ms", ago_ms},
+                                            {"commonest", "timeout"}}};
+    return examine(of);
+  };
+  CHECK(judge("type", 70, 9).empty());
+  CHECK(only(judge("type", 10, 10)).severity == Severity::warning);
+  CHECK(only(judge("gateway", 100, 0)).severity == Severity::warning);
+  CHECK(only(judge("workflow", 50, 50)).severity == Severity::critical);
+  CHECK(only(judge("type", 50, 50, 20'000)).severity == Severity::ok);
+  CHECK(only(judge("type", 50, 50)).text ==
+        "50 of the last 100 messages and starts of the type 'cart' have failed on b, mostly with 'timeout'");
+}
+
 }  // namespace doctor_test

@@ -150,6 +150,7 @@ std::vector<Finding> examine(const Examination& of) {
   check_agreement(of, out);
   check_children(of, out);
   check_timeouts(of, out);
+  check_outcomes(of, out);
   return out.take();
 }
 

@@ -107,5 +107,7 @@ bool waits_for_stuck_worker(const NodeLook& node, const std::string& child);
 void check_journals(const Examination& of, Findings& out);
 /// Children whose calls keep timing out, if no other finding explains it.
 void check_timeouts(const Examination& of, Findings& out);
+/// Worker types, workflow types and HTTP statuses with a large share of failures.
+void check_outcomes(const Examination& of, Findings& out);
 
 }  // namespace processhub::monitor

@@ -1,0 +1,81 @@
+// The part of the doctor that judges by outcomes: the share of the work that fails, whatever the cause.
+#include <map>
+
+#include "tools/zmq-monitor/doctor/findings.hpp"
+
+namespace processhub::monitor {
+
+namespace {
+
+/// The recent failures of one worker type, workflow type or HTTP status, on one node or on several.
+struct Failing {
+  std::string nodes{};
+  double failures = 0;
+  double faults = 0;
+  double attempts = 0;
+  std::int64_t ago_ms = 0;
+  std::string commonest{};
+
+  /// A refusal, such as `sold_out` or a 404, is often the right answer. So refusals must be nearly all, and
+  /// are never critical: a stranger can cause them.
+  Severity severity() const {
+    if (faults >= 5 && faults >= 0.5 * attempts) return Severity::critical;
+    const bool is_bad =
+        (faults >= 5 && faults >= 0.1 * attempts) || (failures >= 10 && failures >= 0.8 * attempts);
+    return is_bad ? Severity::warning : Severity::ok;
+  }
+
+  void add(const Failing& other) {
+    if (nodes.empty() || other.ago_ms < ago_ms) ago_ms = other.ago_ms;
+    if (other.failures > failures) commonest = other.commonest;
+    nodes += (nodes.empty() ? "" : ", ") + other.nodes;
+    failures += other.failures;
+    faults += other.faults;
+    attempts += other.attempts;
+  }
+};
+
+Finding finding_of(const std::string& of, const std::string& name, const Failing& failing) {
+  const auto text = [&](const std::string& what) {
+    return number(failing.failures) + " of the last " + number(failing.attempts) + what + " on " +
+           failing.nodes + ", mostly with '" + failing.commonest + "'";
+  };
+  const auto severity = failing.severity();
+  if (of == "workflow")
+    return {severity, "workflows_fail", "", text(" workflows of the type '" + name + "' have failed"),
+            "hubctl entities " + as_argument(name) +
+                " --where status=failed lists them, and hubctl inspect shows their steps"};
+  if (of == "gateway")
+    return {severity, "gateway_fails", "", text(" HTTP requests have got the status " + name),
+            name == "401" ? "compare the token of your proxy or clients with gateway_tokens; the node's log "
+                            "names their address"
+                          : "the `detail` of such a response has the cause"};
+  return {severity, "type_fails", "", text(" messages and starts of the type '" + name + "' have failed"),
+          "zmq-monitor tail shows crashes and failed starts; check what the type depends on, and what was "
+          "last deployed"};
+}
+
+}  // namespace
+
+/// Each node is judged by itself, so that healthy nodes do not hide a broken one.
+void check_outcomes(const Examination& of, Findings& out) {
+  std::map<std::pair<std::string, std::string>, Failing> all;
+  for (const auto& node : of.now.nodes) {
+    for (const auto& one : node.answer(kInspect).value("failures", Json::array())) {
+      const Failing failing{node.name,
+                            one.value("failures", 0.0),
+                            one.value("faults", 0.0),
+                            one.value("attempts", 0.0),
+                            one.value("ago_ms", std::int64_t{0}),
+                            one.value("commonest", "")};
+      if (failing.severity() != Severity::ok) all[{one.value("of", ""), one.value("name", "")}].add(failing);
+    }
+  }
+  for (const auto& [key, failing] : all) {
+    // The callers of a failed workflow get its error.
+    if (key.first == "type" && failing.faults == 0 && all.contains({"workflow", key.second})) continue;
+    out.happened(failing.ago_ms * 1'000, finding_of(key.first, key.second, failing));
+  }
+}
+
+}  // namespace processhub::monitor
