@@ -2,7 +2,7 @@
 file(READ "${from}/index.html" page)
 file(READ "${from}/page.css" style)
 set(script "")
-foreach(name IN ITEMS map plots page)
+foreach(name IN ITEMS map plots page stored workflows tabs)
   file(READ "${from}/${name}.js" part)
   string(APPEND script "${part}\n")
 endforeach()

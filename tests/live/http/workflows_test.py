@@ -131,12 +131,27 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         self.addCleanup(web.kill)
         tab = self.enterContext(browser.Browser())
         tab.open(web.stdout.readline().split()[-1])
+        tab.value('openTab("workflows")')
         tab.wait('!$("workflows-card").hidden')
         tab.value('$("workflow-type").value = "errand"; $("workflow-status").value = "blocked"; '
                   '$("workflow-filter").requestSubmit()')
         tab.wait('$("workflows").querySelector("button")')
         tab.value('$("workflows").querySelector("button").click()')
         tab.wait('$("steps")?.textContent.includes("the <b>file</b> is missing")')
+        tab.wait('$("steps").querySelector(".bar").offsetWidth > 100')
+        tab.wait('/0\\s*running.*1\\s*blocked/s.test($("workflow-counts").innerText)')
+        tab.value('$("close").click(); openTab("gateway")')
+        tab.wait('/of 1024.*202:/s.test($("gateways").innerText)')
+        self.post('a', 'call/stock/tea/restock', {'count': 2})
+        self.hubctl('send', 'stock/tea', 'misspelt')
+        eventually(lambda: self.hubctl('messages', '--dead'))
+        tab.value('openTab("entities")')
+        tab.wait('/misspelt for stock.tea.*hubctl messages retry/s.test($("dead").innerText)')
+        tab.value('$("stored-type").value = "stock"; $("stored-key").value = "t"; '
+                  '$("stored-filter").requestSubmit()')
+        tab.wait('$("stored").querySelector("button")?.innerText.includes("stock/tea")')
+        tab.value('$("stored").querySelector("button").click()')
+        tab.wait('$("explain").open && $("explain").innerText.includes(\'"left": 2\')')
         self.assertEqual(tab.problems, [])
 
     def test_steps_are_spans_of_one_trace_and_python_and_hosts_answer(self):

@@ -3,6 +3,8 @@
 Prints "looks" once all of it is there, for which somebody has to call the children; then node b dies, and the page shows it. "skipped: …" without a browser.
 """
 
+import json
+import shlex
 import sys
 from pathlib import Path
 
@@ -55,6 +57,9 @@ def main():
         page.wait('document.querySelectorAll("#stream li time").length > 3')
         for number in range(page.value('plots.length')):
             page.wait(f'/^[0-9]/.test(plots[{number}].now.textContent)')
+        page.value('document.querySelector("#tabs [value=children]").click()')
+        assert page.value('[location.hash, $("search").checkVisibility(), $("map").checkVisibility()]') == [
+            '#children', True, False]
         page.value('$("search").value = "x-1"; $("search").dispatchEvent(new Event("input"))')
         page.wait('document.querySelectorAll("#found button").length === 3')
         page.value("document.querySelector(\"#found button\").click()")
@@ -68,13 +73,19 @@ def main():
         assert narrowest_gap(page) >= 10
         for width in (390, 768):
             page.resize(width, 800, mobile=True)
-            assert fits(page), f'too wide for {width} pixels'
+            for tab in reversed(page.value('Object.keys(TABS)')):
+                page.value(f'openTab("{tab}")')
+                assert fits(page), f'{tab} is too wide for {width} pixels'
             assert not clipped_labels(page), clipped_labels(page)
         page.resize(1440, 900)
         for theme in ('dark', 'light'):
             page.wait(f'$("theme").click() || document.documentElement.dataset.theme === "{theme}"')
         midnight = page.value('clock(new Date(2026, 0, 31, 0, 5).getTime() * 1000)')
         assert midnight.startswith('00:05'), midnight
+        times = page.value('[0.5, 999, 1250, 31000, 600000].map(ms)')
+        assert times == ['0.50 ms', '999 ms', '1.3 s', '31 s', '10 min'], times
+        words = ['hubctl', 'restart', "cart/it's;$(x)"]
+        assert shlex.split(page.value(f'command(...{json.dumps(words)}).textContent')) == words
         name = page.value('h("b", {}, "n2\\u202eevil \\u0645\\u06cc\\u200c\\u062e").textContent')
         assert name == 'n2\\u{202e}evil \u0645\u06cc\u200c\u062e', name
         print('looks', flush=True)

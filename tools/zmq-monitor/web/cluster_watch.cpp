@@ -74,6 +74,30 @@ Json moves_of(const ClusterLook& look) {
   return out;
 }
 
+Json gateways_of(const Examination& of) {
+  constexpr const char* kResponses = "processhub_gateway_responses_total";
+  Json out = Json::array();
+  for (const auto& node : of.now.nodes) {
+    const auto limit = metric(node, "processhub_gateway_connection_limit");
+    if (limit == 0) continue;
+    const auto* before = same_node(of.before, node);
+    Json responses = Json::array();
+    for (const auto& series : node.answer(kMetrics).at("metrics").at(kResponses).at("series")) {
+      const auto status = series.at("labels").value("status", "");
+      const auto total = series.value("value", 0.0);
+      auto& row = responses.emplace_back(Json{{"status", status}, {"total", total}, {"per_s", nullptr}});
+      if (before != nullptr && of.seconds > 0)
+        row["per_s"] = std::max(0.0, total - metric(*before, kResponses, "status", status)) / of.seconds;
+    }
+    out.push_back({{"node", node.name},
+                   {"connections", metric(node, "processhub_gateway_connections")},
+                   {"limit", limit},
+                   {"streams", metric(node, "processhub_gateway_streams")},
+                   {"responses", std::move(responses)}});
+  }
+  return out;
+}
+
 }  // namespace
 
 Json live_view(const Examination& of) {
@@ -87,6 +111,7 @@ Json live_view(const Examination& of) {
           {"moves", moves_of(of.now)},
           {"messages", first_rows(messages_view(of.before, of.now, of.seconds), kMostMessageRows)},
           {"hosts", hosts_view(of.now)},
+          {"gateways", gateways_of(of)},
           {"findings", to_json(diagnose(of))},
           {"entities", entities_view(of.now)}};
 }

@@ -49,11 +49,33 @@ Result<Json> find_workflows(const LookOptions& options, const WebServer::Query& 
   return hubctl::find_page(*client, request, options.patience);
 }
 
+/// One page for each status, so "more" marks a count that is too low.
+Result<Json> count_workflows(const LookOptions& options, const std::string& type) {
+  auto client = hubctl::connect_to(options.endpoints, options.patience, options.security);
+  if (!client) return client.error();
+  auto counts = Json::array();
+  for (const char* status : {"running", "blocked", "completed", "failed", "cancelled", "pending"}) {
+    const FindRequest request{type, {{"status", status}}, {}, 1'000, FindRequest::Form::ids};
+    const auto page = hubctl::find_page(*client, request, options.patience);
+    if (!page) return page.error();
+    counts.push_back(
+        {{"status", status}, {"count", page->at("rows").size()}, {"more", !page->value("next", "").empty()}});
+  }
+  return counts;
+}
+
 Result<Json> answer(const LookOptions& options, const std::string& what, const WebServer::Query& query) {
+  const auto ask = [&](const Question& question) {
+    return hubctl::ask_one(options.endpoints, question, options.patience, options.security);
+  };
   if (what == "children") return find_children(options, query);
-  if (what == "types")
-    return hubctl::ask_one(options.endpoints, {"types"}, options.patience, options.security);
+  if (what == "types") return ask({"types"});
+  if (what == "entities")
+    return ask({"entities",
+                {{"prefix", part_of(query, "type") + '/' + part_of(query, "key")}, {"most", kMostChildren}}});
+  if (what == "dead-letters") return ask({"messages", {{"dead", true}, {"most", kMostChildren}}});
   if (what == "workflows") return find_workflows(options, query);
+  if (what == "workflow-counts") return count_workflows(options, part_of(query, "type"));
   if (what == "explain" && !part_of(query, "id").empty()) return explain(options, part_of(query, "id"));
   if (what == "inspect" && !part_of(query, "id").empty())
     return hubctl::inspect_child(options, part_of(query, "id"));

@@ -1,4 +1,4 @@
-// WebServer: the page over HTTP. It serves one page, the stream that fills it, and two questions; nothing
+// WebServer: the page over HTTP. It serves one page, the stream that fills it, and a few questions; nothing
 // changes the cluster.
 #pragma once
 

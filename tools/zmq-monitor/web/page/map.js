@@ -161,3 +161,10 @@ function compact(value) {
   if (size >= 100 || Number.isInteger(value)) return String(Math.round(value));
   return value.toFixed(size >= 10 ? 1 : size >= 1 ? 1 : 2);
 }
+
+/// A number and its unit. Milliseconds become the unit that suits them.
+function quantity(value, unit) {
+  const units = unit === 'ms' ? [[172_800_000, 86_400_000, 'd'], [7_200_000, 3_600_000, 'h'], [120_000, 60_000, 'min'], [1000, 1000, 's']] : [];
+  const [, size, name] = units.find(([from]) => value >= from) || [];
+  return size ? [String(Number((value / size).toFixed(value < 10 * size ? 1 : 0))), name] : [compact(value), unit];
+}

@@ -74,6 +74,7 @@ function showLook() {
   showMessages(look.messages);
   showLoad(look);
   showHosts(look.hosts);
+  showGateways(look.gateways);
   map.show(look, colorOf, state.chosen);
   $('rows').replaceChildren(...look.nodes.filter((row) => row.state !== 'left').map(rowOf));
   for (const row of look.nodes) if (!row.error) state.drops.set(row.node, row.drops);
@@ -90,13 +91,21 @@ function showTotals(alive) {
   const {entities} = state.look;
   $('entities-card').hidden = !entities;
   if (!entities) return;
+  if ($('dead-card').hidden) {
+    $('dead-card').hidden = false;
+    if (state.tab === 'entities') listDeadLetters();
+  }
   $('entities').replaceChildren(total('active', compact(entities.active)), total('stored', compact(entities.stored)),
     total('messages waiting', compact(entities.messages)), total('oldest', entities.messages ? span(entities.oldest_ms) : '–'),
     total('dead letters', compact(entities.dead_letters)));
 }
 
 const cell = (className, ...inside) => h('td', {className}, ...inside);
-const ms = (value) => value === null || value === undefined ? '–' : `${compact(value)} ms`;
+const ms = (value) => value === null || value === undefined ? '–' : quantity(value, 'ms').join(' ');
+/// A command that the page suggests, ready for a shell.
+const command = (...words) => h('code', {},
+  words.map((word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(' '));
+const emptyRow = (text) => h('li', {className: 'empty'}, text);
 
 function showMessages(rows) {
   $('messages-card').hidden = rows.length === 0;
@@ -125,6 +134,14 @@ function showHosts(hosts) {
   $('hosts').replaceChildren(...hosts.filter((host) => !state.chosen || host.node === state.chosen).map((host) => h('tr', {},
     cell('', chip(host.node)), cell('', host.type), cell('', host.child ? childLink(host.child) : '–'), cell('n wide', compact(host.workers)),
     cell('n', host.pid ? `${Math.round(host.memory / 2 ** 20)} MiB` : '–'), cell('n', compact(host.restarts)), cell('wide long', host.last_death))));
+}
+
+function showGateways(gateways) {
+  const kindOf = ({status, per_s}) => !per_s ? '' : status >= '500' ? 'critical' : status >= '400' ? 'warning' : 'ok';
+  const pill = (one) => h('span', {className: `pill ${kindOf(one)}`}, `${one.status}: ${compact(one.per_s)}/s (${compact(one.total)})`);
+  $('gateways-card').hidden = gateways.length === 0;
+  $('gateways').replaceChildren(...gateways.map((one) => h('tr', {}, cell('', chip(one.node)),
+    cell('n', `${compact(one.connections)} of ${compact(one.limit)}`), cell('n', compact(one.streams)), cell('', ...one.responses.map(pill)))));
 }
 
 function showFindings(findings) {
@@ -339,7 +356,10 @@ function insideOf(child) {
   const {running} = child;
   fact('Activity', running ? `in ${running.place}${running.message ? ` of '${running.message}'` : ''} for ${span(running.ms)}` : child.activity);
   if (child.waiting) fact('Waiting', child.waiting.slice(0, 5).map((one) => `'${one.message}' for ${span(one.ms)}`).join(', ') + (child.waiting_handlers > 5 ? `, and ${child.waiting_handlers - 5} more` : ''));
-  if (child.workflow) fact('Workflow', ...workflowOf(child.id, child.workflow));
+  if (child.workflow) {
+    fact('Workflow', ...workflowOf(child.id, child.workflow));
+    facts.append(h('dd', {className: 'whole'}, stepsOf(child.workflow)));
+  }
   fact('Mailbox', String(child.mailbox ?? 0));
   fact('Timers', ...(child.timers || []).map((timer) => h('div', {}, due(timer.due_in_ms))));
   fact('Reminders', ...(child.reminders || []).map((one) => h('div', {}, `${one.name} (${one.message}) ${due(one.due_us / 1000 - Date.now())}`)));
@@ -377,57 +397,16 @@ function explanation(child) {
     h('details', {}, h('summary', {}, 'As JSON'), h('pre', {}, JSON.stringify({...child, events: undefined}, null, 2)))];
 }
 
-// --------------------------------------------------------------------------------------------------- workflows
-
-function workflowOf(id, workflow) {
-  const took = (ms) => ms < 1000 ? `${Math.round(ms)} ms` : span(ms);
-  const row = (step) => h('tr', {}, ...[String(step.position), step.name, `${step.kind} ${step.peer}`, new Date(step.began_us / 1000).toLocaleString(),
-    step.ended_us ? took((step.ended_us - step.began_us) / 1000) : step.due_us ? `due in ${span(Math.max(0, step.due_us / 1000 - Date.now()))}` : 'open',
-    (step.failures ? `${step.failures} × thrown. ` : '') + step.error].map((text) => h('td', {}, text)));
-  const advice = {blocked: `Retry it with: hubctl restart ${id}`, running: `Cancel it with: hubctl call ${id} cancel_workflow`}[workflow.status];
-  return [h('div', {className: workflow.error ? 'bad-text' : ''}, `${workflow.status}, version ${workflow.version}` + (workflow.error ? `: ${workflow.error}` : '')),
-    h('div', {className: 'aside'}, advice || ''),
-    h('table', {id: 'steps'}, h('thead', {}, h('tr', {}, ...['', 'Step', 'Kind', 'Began', 'Took', 'Error'].map((name) => h('th', {scope: 'col'}, name)))),
-      h('tbody', {}, ...workflow.steps.map(row)))];
+/// For an entity, which may be dormant. No node knows where that runs.
+async function inspect(id) {
+  state.explained = id;
+  const body = await ask('inspect', {id}).then(insideOf, (error) => h('p', {className: 'aside'}, error.message));
+  if (state.explained !== id) return;
+  $('explain-id').textContent = shown(id);
+  $('explain-body').replaceChildren(body);
+  if (!$('explain').open) $('explain').showModal();
 }
 
-function workflowRow({id, view}) {
-  const button = h('button', {type: 'button'}, h('span', {className: 'id'}, id),
-    h('span', {className: 'kind'}, view.status === 'pending' ? '' : `version ${view.version} · started ${new Date(view.started).toLocaleString()}`),
-    h('span', {className: 'where'}, view.step));
-  button.addEventListener('click', async () => {
-    state.explained = id;
-    $('explain-id').textContent = shown(id);
-    const body = await ask('inspect', {id}).then(insideOf, (error) => h('p', {className: 'aside'}, error.message));
-    if (state.explained !== id) return;
-    $('explain-body').replaceChildren(body);
-    if (!$('explain').open) $('explain').showModal();
-  });
-  return h('li', {}, button);
-}
-
-/// Only on request, because a query may read all views of its type.
-async function listWorkflows() {
-  const type = $('workflow-type').value, key = $('workflow-key').value.trim();
-  const empty = (text) => h('li', {className: 'empty'}, text);
-  try {
-    const page = await ask('workflows', {type, status: $('workflow-status').value, key});
-    $('workflows').replaceChildren(...page.rows.map(workflowRow), ...(page.next ? [empty('The first 100. Enter a key to see later ones.')] : page.rows.length ? [] : [empty('No workflow has this status.')]));
-  } catch (error) {
-    $('workflows').replaceChildren(empty(error.message));
-  }
-}
-
-async function findWorkflowTypes() {
-  const names = (await ask('types', {}).catch(() => [])).filter((type) => type.workflow_version).map((type) => type.type);
-  if (!names.length || !$('workflows-card').hidden) return;
-  $('workflow-type').replaceChildren(...names.map((name) => h('option', {value: name}, name)));
-  $('workflows-card').hidden = false;
-  listWorkflows();
-}
-
-$('workflow-filter').addEventListener('change', listWorkflows);
-$('workflow-filter').addEventListener('submit', (e) => { e.preventDefault(); listWorkflows(); });
 $('close').addEventListener('click', () => $('explain').close());
 $('explain').addEventListener('click', (e) => { if (e.target === $('explain')) $('explain').close(); });
 
@@ -444,7 +423,7 @@ function takeLook(look) {
   live('live', 'on');
   const known = state.look && state.look.nodes.map((n) => `${n.node}/${n.children}`).join();
   const members = (of) => of && of.nodes.map((n) => `${n.node}/${n.state}`).join();
-  if ($('workflows-card').hidden && members(state.look) !== members(look)) findWorkflowTypes();
+  if (members(state.look) !== members(look)) findTypes();
   state.look = look;
   showLook();
   for (const plot of plots) plot.take(look.time_us / 1000, look.nodes.filter((n) => n.state !== 'left' && n.state !== 'down'), colorOf);

@@ -32,8 +32,9 @@ class Plot {
       if (!line.length) this.series.delete(name);
     }
     const now = values.length ? this.total(values) : null;
-    this.now.replaceChildren(now === null ? '–' : compact(now), h('small', {}, this.unit));
-    this.canvas.setAttribute('aria-label', `${this.title}: ${now === null ? 'nothing' : compact(now)} ${this.unit} now`);
+    const [number, unit] = quantity(now, this.unit);
+    this.now.replaceChildren(number, h('small', {}, unit));
+    this.canvas.setAttribute('aria-label', `${this.title}: ${now === null ? 'nothing' : number} ${unit} now`);
     this.newest = time;
     this.paint();
   }
@@ -83,7 +84,7 @@ class Plot {
       pen.lineTo(width, y);
       pen.stroke();
       pen.textAlign = 'right';
-      pen.fillText(compact(top * share), left - 6, y + 4);
+      pen.fillText(quantity(top * share, this.unit).filter((part) => part !== this.unit).join(' '), left - 6, y + 4);
     }
     pen.textAlign = 'left';
     pen.fillText(span < 120_000 ? `${Math.round(span / 1000)} s ago` : `${Math.round(span / 60_000)} min ago`, left, height - 3);
@@ -125,7 +126,7 @@ class Plot {
     const rows = [h('div', {className: 'when'}, new Date(best).toLocaleTimeString([], {hourCycle: 'h23'}))];
     for (const [name, line] of this.series) {
       const point = line.find((p) => p.time === best);
-      if (point) rows.push(h('div', {}, chip(name), h('span', {}, `${compact(point.value)} ${this.unit}`)));
+      if (point) rows.push(h('div', {}, chip(name), h('span', {}, quantity(point.value, this.unit).join(' '))));
     }
     this.tip.replaceChildren(...rows);
     this.tip.style.left = x > width / 2 ? 'auto' : `${x + 10}px`;

@@ -1,0 +1,44 @@
+// The tab "Entities": what the store has, dormant or not. It is read only on request.
+function entityRow(id, kind, where) {
+  const button = h('button', {type: 'button'}, h('span', {className: 'id'}, id), h('span', {className: 'kind'}, kind),
+    h('span', {className: 'where'}, where));
+  button.addEventListener('click', () => inspect(id));
+  return h('li', {}, button);
+}
+
+/// An answer that comes after a newer request is dropped.
+async function fillList(list, rows) {
+  const turn = list.turn = (list.turn || 0) + 1;
+  const found = await rows().catch((error) => [emptyRow(error.message)]);
+  if (turn === list.turn) list.replaceChildren(...found);
+}
+
+const listStored = () => fillList($('stored'), async () => {
+  const page = await ask('entities', {type: $('stored-type').value, key: $('stored-key').value.trim()});
+  const rows = page.entities.map((one) => entityRow(one.id,
+    `revision ${one.revision} · saved ${span(Math.max(0, page.now_us - one.saved_us) / 1000)} ago`, one.node ? chip(one.node) : 'dormant'));
+  if (page.next) rows.push(emptyRow(`The first ${rows.length}. Enter a key to see others.`));
+  return rows.length ? rows : [emptyRow('No stored entity has such a key.')];
+});
+
+const listDeadLetters = () => fillList($('dead'), async () => {
+  const page = await ask('dead-letters', {});
+  const rows = page.messages.map((one) => {
+    const receiver = h('a', {href: '#'}, one.to);
+    receiver.addEventListener('click', (e) => { e.preventDefault(); inspect(one.to); });
+    return h('li', {}, h('b', {}, one.message), ' for ', receiver, h('div', {className: 'bad-text'}, one.error),
+      h('div', {className: 'aside'}, `Sent ${span(Math.max(0, page.now_us - one.sent_us) / 1000)} ago. Retry it with: `,
+        command('hubctl', 'messages', 'retry', one.tag)));
+  });
+  if (page.next) rows.push(emptyRow(`The first ${rows.length}. hubctl messages --dead lists all.`));
+  return rows.length ? rows : [emptyRow('None.')];
+});
+
+function showStored() {
+  if (!$('stored-card').hidden) listStored();
+  if (!$('dead-card').hidden) listDeadLetters();
+}
+
+$('stored-filter').addEventListener('change', listStored);
+$('stored-filter').addEventListener('submit', (e) => { e.preventDefault(); listStored(); });
+$('dead-refresh').addEventListener('click', listDeadLetters);
