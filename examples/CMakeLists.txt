@@ -39,7 +39,7 @@ endforeach()
 
 # What `tools/dev demo` runs, and no more.
 add_custom_target(demo)
-foreach(part hubd hubctl plugin_wordcount example_wordcount)
+foreach(part hubd hubctl plugin_wordcount example_wordcount plugin_checkout)
   if(TARGET ${part})
     add_dependencies(demo ${part})
   endif()

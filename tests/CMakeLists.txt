@@ -127,6 +127,12 @@ if(TARGET demo AND NOT PROCESSHUB_SANITIZE)
   set_tests_properties(live/network_demo PROPERTIES LABELS live TIMEOUT 300 SKIP_RETURN_CODE 77)
 endif()
 
+if(TARGET plugin_checkout AND NOT PROCESSHUB_SANITIZE)
+  add_test(NAME live/checkout_demo
+    COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/examples/checkout/demo.py" "${PROJECT_BINARY_DIR}")
+  set_tests_properties(live/checkout_demo PROPERTIES LABELS live TIMEOUT 300)
+endif()
+
 # What containers are told, in networks of their own.
 if(TARGET hubd AND NOT PROCESSHUB_SANITIZE)
   foreach(file IN ITEMS compose kubernetes)

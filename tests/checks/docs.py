@@ -1,7 +1,8 @@
 """docs.py ROOT BUILD CXX cpp|kit|ini|sh|tutorial: the fenced blocks of README.md and docs/ do what they say.
 
 cpp  all C++ blocks of a page, one after the other, compile and link as one file (with the includes and the alias `ph` that the
-     page takes for granted in front, unless it has a program of its own)
+     page takes for granted in front, unless it has a program of its own);
+     the program of the README counts on from run to run
 kit  the same for the pages about the test kit, whose blocks are tests: these pass
 ini  every INI block, and every .ini file of the examples, is read by hubd without a complaint
 sh   every block marked ```sh that starts with `cd build/release`, pasted as it stands, with other ports: each command
@@ -76,6 +77,16 @@ def link_pages(root, pages, build, cxx, work):
     for page, source in whole_pages(pages, work):
         if not uses_kit(source):
             yield page, build_page(command, source, *link)
+
+
+def run_readme(root, build, cxx, work):
+    _, source = next(whole_pages([root / "README.md"], work))
+    text = source.read_text(encoding="utf-8")
+    source.write_text(PORT.sub("127.0.0.1:0", text), encoding="utf-8")
+    built = build_page(compiler(root, cxx, work), source, cxx, "-o", work / "readme", f"-L{build}",
+                       f"-Wl,-rpath,{build}", "-lprocesshub")
+    twice = 'set -x; [ "$(./readme)" = 1 ] && [ "$(./readme)" = 2 ]'
+    yield "README.md", built if built.returncode else run(["sh", "-c", twice], cwd=work, timeout=60)
 
 
 def run_test_pages(root, pages, build, cxx, work):
@@ -159,7 +170,7 @@ def main():
     with tempfile.TemporaryDirectory(dir=build if what in ("cpp", "kit") else None) as folder:
         work = pathlib.Path(folder)
         checks = {
-            "cpp": lambda: link_pages(root, pages, build, cxx, work),
+            "cpp": lambda: (*link_pages(root, pages, build, cxx, work), *run_readme(root, build, cxx, work)),
             "kit": lambda: run_test_pages(root, pages, build, cxx, work),
             "ini": lambda: load_samples(root, pages, build, work),
             "sh": lambda: paste_blocks(root, pages, build, work),

@@ -26,6 +26,7 @@ OTHERS = {
     r'examples/(devices\w*)': (r'example_\1_test', 'libprotobuf-dev protobuf-compiler'),
     r'examples/(\w+)': (r'example_\1_test', ''),
     'live/network_demo': ('demo zmq-monitor', 'iproute2'),
+    'live/checkout_demo': ('demo', ''),
     'live/containers': ('hubd hubctl zmq-monitor plugin_counter', 'iproute2 python3-yaml curl'),
     r'checks/(linked_first\w+)': (r'\1', ''),
     'checks/(exports|linker)': ('processhub_testing', ''),
