@@ -24,7 +24,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'suite'))
 import cases  # noqa: E402
 
 TABLE = 'tests/checks/promises.txt'
-PAGES = ['docs/concepts/guarantees.md', 'docs/concepts/handlers.md']
+PAGES = ['docs/concepts/guarantees.md', 'docs/reference/failures.md', 'docs/concepts/handlers.md',
+         'docs/reference/transactions.md']
+FENCE = re.compile(r'^```.*?^```$', re.MULTILINE | re.DOTALL)
 TOKEN = re.compile(rf"//.*|{cases.LITERAL}|'\\?.'|[(){{}}]")
 
 
@@ -53,7 +55,8 @@ def read_entries(text):
 
 
 def passages(text):
-    """[line, section, text] of each paragraph, bullet and table row, without the headers of tables."""
+    """[line, section, text] of each paragraph, bullet and table row, without table headers and code."""
+    text = FENCE.sub(lambda block: '\n' * block[0].count('\n'), text)
     found, section, is_open = [], '', False
     for number, line in enumerate(map(str.strip, text.splitlines()), 1):
         if line.startswith('#'):
