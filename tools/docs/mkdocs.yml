@@ -48,10 +48,11 @@ nav:
       - operations/install.md
       - For programmers:
           - guide/writing-a-worker.md
+          - guide/pitfalls.md
           - guide/dependencies-and-io.md
           - guide/embedding.md
-          - guide/durable-children.md
           - guide/entities.md
+          - guide/durable-children.md
           - guide/sending.md
           - guide/idempotency-keys.md
           - guide/views.md
@@ -91,6 +92,16 @@ nav:
       - reference/client.md
       - reference/caller.md
       - reference/context.md
+      - reference/workers.md
+      - reference/entities.md
+      - reference/sending.md
+      - reference/views.md
+      - reference/workflows.md
+      - reference/compatibility.md
+      - reference/crashes.md
+      - reference/hosts.md
+      - reference/python.md
+      - reference/testing.md
       - reference/errors.md
       - reference/field-types.md
       - reference/python-types.md
@@ -105,6 +116,7 @@ nav:
       - reference/doctor.md
       - reference/metrics.md
       - reference/logs.md
+      - reference/tracing.md
       - reference/wire.md
       - reference/host-protocol.md
       - durable-format.md
