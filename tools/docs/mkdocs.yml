@@ -93,6 +93,9 @@ nav:
       - reference/caller.md
       - reference/context.md
       - reference/workers.md
+      - reference/scheduling.md
+      - reference/transactions.md
+      - reference/failures.md
       - reference/entities.md
       - reference/sending.md
       - reference/views.md
@@ -108,7 +111,10 @@ nav:
       - reference/hooks.md
       - reference/options.md
       - reference/stores.md
+      - reference/registry-file.md
+      - reference/access.md
       - reference/limits.md
+      - reference/building.md
       - reference/hubd.md
       - reference/hubctl.md
       - reference/zmq-monitor.md
@@ -121,6 +127,7 @@ nav:
       - reference/host-protocol.md
       - durable-format.md
       - reference/performance.md
+      - reference/elixir.md
       - Strategies:
           - Overview: reference/strategies/index.md
           - rendezvous: reference/strategies/rendezvous.md

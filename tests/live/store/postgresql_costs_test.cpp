@@ -1,5 +1,5 @@
 // Counts what each kind of request costs PostgreSQL, in a store of one size and of ten times that size.
-// docs/operations/capacity.md has the figures that this prints.
+// docs/reference/stores.md has the figures that this prints.
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
