@@ -76,8 +76,8 @@ struct Error {
   /// It is what the handler of a call answered, whatever the code may mean elsewhere: the message was
   /// handled.
   bool answered = false;
-  /// The application's own code, such as "overdrawn". The library's errors have none, except for
-  /// "key_reused" and "key_unsupported".
+  /// The application's own code, such as "overdrawn". Few of the library's errors have one;
+  /// docs/reference/errors.md lists them.
   std::string reason{};
 
   /// An error for a handler to answer with.

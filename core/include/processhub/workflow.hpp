@@ -174,10 +174,16 @@ class Steps {
     static_assert(detail::kMayBeAwaitedUnnamed<Work>,
                   "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or "
                   "give the lambda a name");
-    std::vector<std::ranges::range_value_t<Items>> copies;
-    for (const auto& item : items) copies.push_back(item);
-    return run_all(std::string(name), std::move(copies),
-                   std::make_shared<const std::decay_t<Work>>(std::forward<Work>(work)), options);
+    using Item = std::ranges::range_value_t<Items>;
+    using Shared = const std::decay_t<Work>;
+    const auto shared = std::make_shared<Shared>(std::forward<Work>(work));
+    std::vector<detail::StepWork> works;
+    for (Item item : items)
+      works.emplace_back([shared, item = std::move(item)](std::string_view key, const std::stop_token& stop) {
+        return detail::stored_result_of<Shared, const Item>(*shared, key, stop, item);
+      });
+    using Value = typename detail::ValueOf<detail::WorkResult<Shared, const Item>>::Type;
+    return run_all<Value>(std::string(name), std::move(works), options);
   }
   /// A durable child, entity or workflow handles the message exactly once. It has no timeout.
   template <class R = detail::DeducedAnswer, class M>
@@ -243,17 +249,13 @@ class Steps {
              .incomplete_types = detail::incomplete_types_in<Value>(),
              .options = options}};
   }
-  template <class Item, class Work,
-            class Value = typename detail::ValueOf<detail::WorkResult<const Work, const Item>>::Type>
-  Flow<std::vector<Result<Value>>> run_all(std::string name, std::vector<Item> items,
-                                           std::shared_ptr<const Work> work, StepOptions options) {
+  /// Its frame must not name the type of a lambda, or g++ warns of its linkage.
+  template <class Value>
+  Flow<std::vector<Result<Value>>> run_all(std::string name, std::vector<detail::StepWork> works,
+                                           StepOptions options) {
     std::vector<Step<Result<Value>>> open;
-    open.reserve(items.size());
-    for (Item item : items)
-      open.push_back(begin_run<Value>(
-          name, options, [work, item = std::move(item)](std::string_view key, const std::stop_token& stop) {
-            return detail::stored_result_of<const Work, const Item>(*work, key, stop, item);
-          }));
+    open.reserve(works.size());
+    for (auto& work : works) open.push_back(begin_run<Value>(name, options, std::move(work)));
     const auto all = when_all(std::move(open));
     co_return co_await all;
   }
