@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include "core/api/mailbox_overload.hpp"
 #include "core/api/store_overload.hpp"
 #include "core/api/views.hpp"
 #include "core/base/mutation.hpp"
@@ -117,9 +118,9 @@ bool OpenCalls::may_be_durable(const std::string& id) const {
 /// A call that failed is sent again, if it may be and there is time.
 bool OpenCalls::goes_on(CallToken token, OpenCall& call, const Error& error) {
   auto& retry = call.again->retry;
-  // An overloaded store and the limits on entities refuse at once, unless the caller has asked for retries.
+  // Overload and the limits on entities refuse at once, unless the caller has asked for retries.
   const auto& number = call.again->request.number;
-  if (is_store_overload(error) && number && !number->idempotent) return false;
+  if ((is_store_overload(error) || is_mailbox_overload(error)) && number && !number->idempotent) return false;
   const auto is_repeated =
       error.code == ErrorCode::overloaded ? &OpenCalls::is_durable_child : &OpenCalls::is_durable;
   if (!call.again->surely && !(this->*is_repeated)(call.id)) return false;

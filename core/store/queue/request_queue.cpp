@@ -94,16 +94,20 @@ void RequestQueue::fill(Batch& batch, Time now) {
     filling_.is_closed = !batch.requests.empty();
     if (!filling_.is_closed) parked_.release_due(now, retries_);
   }
-  const auto limit = std::min(limit_.requests(), limit_after_refusal_);
+  auto limit = std::min(limit_.requests(), limit_after_refusal_);
   take_retries(batch, limit);
   if (filling_.is_closed || !retries_.empty()) return;
   take(Lane::control, batch, limit, now);
-  take(Lane::keys, batch, limit / 2, now);  // so a call with a key waits in the backlog once, as others do
-  take(Lane::active, batch, limit - limit / kDeferredShare, now);
+  // Reads of keys come on top of the limit, so a call with a key waits only in the backlog that the gate
+  // sees.
+  const bool is_halving = limit_after_refusal_ < BatchLimit::kLargest;
+  take(Lane::keys, batch, is_halving ? limit : BatchLimit::kLargest, now);
+  const auto spared = limit / kDeferredShare;
+  if (!is_halving) limit += static_cast<std::size_t>(filling_.taken[Lane::keys]);
+  take(Lane::active, batch, limit - spared, now);
   take(Lane::control, batch, limit, now);
   take_deferred(batch, limit, now);
   take(Lane::active, batch, limit, now);
-  take(Lane::keys, batch, limit, now);
   publish();
 }
 
@@ -221,9 +225,10 @@ void RequestQueue::reject(Batch& batch, std::string why, Time now) {
 void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
   PH_CHECK(batch.answers.size() == batch.requests.size());
   slowest_ = std::max(slowest_, took);
-  const auto size = std::ssize(batch.requests);
-  limit_.on_batch(size, took);
-  if (const auto full = limit_.requests(); limit_after_refusal_ >= full) {
+  // Reads of keys are cheap, and would make the next batch of saves too long.
+  const auto size = std::ssize(batch.requests) - filling_.taken[Lane::keys];
+  if (size > 0) limit_.on_batch(size, took);
+  if (const auto full = limit_.requests(); size > 0 && limit_after_refusal_ >= full) {
     for (const auto lane : kGatedLanes)
       if (filling_.lacks_room[lane] || std::cmp_greater_equal(filling_.taken[lane], full))
         rates_[lane].on_batch(filling_.taken[lane], size, took, now);

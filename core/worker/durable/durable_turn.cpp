@@ -1,6 +1,7 @@
 #include "core/worker/durable/durable_turn.hpp"
 
 #include "core/api/error_text.hpp"
+#include "core/api/mailbox_overload.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 
 namespace processhub::runtime {
@@ -91,10 +92,7 @@ Result<void> DurableTurn::admit_call(const protocol::PostedMessage& call, Time q
   const auto now = limits_.clock->rough_now();
   Result<void> admitted;
   if (queued != Time() && !gate_.admits({queued, call.until, is_last}, now))
-    admitted =
-        Error{ErrorCode::overloaded,
-              "'" + saves.claim.id + "' gets more calls than it can handle: this one has waited " +
-                  std::to_string((now - queued) / std::chrono::milliseconds(1)) + " ms in its mailbox"};
+    admitted = mailbox_overload(saves.claim.id, now - queued);
   else if (!reads && !saves.has_changes())
     admitted = saves.store().admit(store::Work::save, call.until - now);
   if (admitted) return {};
