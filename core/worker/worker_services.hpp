@@ -54,6 +54,7 @@ class WorkerServices {
   EventPort& port() { return port_; }
   WorkerCounters& counters() { return counters_; }
   WorkerConcerns& concerns() { return concerns_; }
+  Duration uptime() const { return executor_->now() - began_; }
   const MemberHandlers& members() const { return members_; }
   SlowCalls& slow_calls() { return slow_calls_; }
   BlockingJobs& blocking_jobs() { return blocking_jobs_; }
@@ -82,6 +83,7 @@ class WorkerServices {
   const std::string hub_id_;
   const Limits limits_;
   const std::unique_ptr<WorkerExecutor> executor_;
+  const Time began_ = executor_->now();
   EventPort port_;
   const DurableLife::Limits durable_limits_;
   WorkerCounters counters_{};

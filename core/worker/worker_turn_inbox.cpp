@@ -22,6 +22,8 @@ void report_dead_reminder(WorkerCell& cell, const HandlerRun& run) {
 void refuse_sent(WorkerCell& cell, const HandlerRun& run) {
   const auto& message = run.message->message;
   const bool waits = has_other_version(cell, message);
+  // A message that is older than this node may come from a version that it has not seen, and that returns.
+  if (!waits && run.waited > cell.engine().uptime()) return cell.durable()->inbox().fail(*run.misfit);
   cell.durable()->refuse(run, waits);
   if (!waits) return;
   cell.raise(WorkerConcerns::message_waits,
