@@ -130,7 +130,7 @@ void Deduplication::keep(const HandlerRun& run) {
   const auto* call = run.is_of_workflow() ? callers_number(run) : nullptr;
   if (call != nullptr && memory.look_up(*call) == CallMemory::Seen::open)
     joined_.emplace(std::pair(call->caller, call->number),
-                    UnsavedMessage{0, std::move(*run.message), run.reply, run.number});
+                    UnsavedMessage{saves_.due(), std::move(*run.message), run.reply, run.number});
   else if (saves_.due() > saves_.done())
     unsaved_.push_back(
         {saves_.due(), std::move(*run.message), run.reply, run.reads || run.known_answer ? 0 : run.number});

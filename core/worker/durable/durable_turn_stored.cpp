@@ -76,6 +76,7 @@ bool DurableTurn::prepare_reminder(HandlerRun& run, const WorkerClass& type) {
   *run.message = {{reminder->message, reminder->body}};
   run.id = reminders.call_id_of(run.reminder);
   run.handler = type.find(reminder->message);
+  run.has_failed = reminder->failures != 0;
   if (auto delayed = reminder->message == kSendMessage ? decode<SendEnvelope>(reminder->body) : Error{}) {
     send_with_save(
         {saves.claim.id, 0, std::move(delayed->tag), std::move(delayed->message), std::move(delayed->body)});

@@ -31,8 +31,9 @@ struct HandlerRun {
   std::uint64_t number = 0;                    ///< within the activation, from 1
   bool reads = false;                          ///< the handler is const, and has had no stored effect
   bool has_ended = false;
-  bool is_repeat = false;          ///< of a call that an earlier activation has begun
-  bool has_successor = false;      ///< of a reminder: an earlier attempt has set the next one
+  bool is_repeat = false;      ///< of a call that an earlier activation has begun
+  bool has_successor = false;  ///< of a reminder: an earlier attempt has set the next one
+  bool has_failed = false;     ///< of a reminder: an earlier attempt has failed, perhaps only with its save
   protocol::CallNumberPtr call{};  ///< set if the memory of calls has it
   std::shared_ptr<OpenReply> reply{};
   ReminderBook::Key reminder{};
@@ -52,7 +53,8 @@ struct HandlerRun {
   }
   bool is_marked() const { return handler != nullptr && handler->transactional; }
   bool is_transaction() const { return way == Way::sent || is_marked(); }
-  bool is_suspect() const { return message != nullptr && message->is_suspect(); }
+  /// It gets a save of its own, so that it is not blamed for a neighbour again.
+  bool is_suspect() const { return has_failed || (message != nullptr && message->is_suspect()); }
   bool answers_later() const { return handler != nullptr && handler->answers_later; }
   /// False: the run ends when its handler returns.
   bool ends_with_answer() const { return way == Way::call || is_transaction() || answers_later(); }
