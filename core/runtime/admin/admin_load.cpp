@@ -74,6 +74,7 @@ Json troubles_of_workers(const AdminHub& hub) {
                                {"faults", one.faults},
                                {"attempts", one.attempts},
                                {"ago_ms", one.ago / std::chrono::milliseconds(1)},
+                               {"lasted_ms", one.lasted / std::chrono::milliseconds(1)},
                                {"commonest", one.commonest}});
   if (hub.workers() == nullptr) return out;
   auto& threads = hub.workers()->threads();

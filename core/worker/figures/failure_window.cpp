@@ -5,11 +5,15 @@
 
 namespace processhub::runtime {
 
+namespace {
+constexpr std::chrono::seconds kPeriod{5};
+}  // namespace
+
 void FailureWindow::note(Time now, std::string_view cause, bool is_fault,
                          const std::function<std::uint64_t()>& attempts) {
   constexpr std::size_t kMostPeriods = 12;
   constexpr std::size_t kMostCauses = 8;
-  if (periods_.empty() || now - periods_.front().began >= std::chrono::seconds(5))
+  if (periods_.empty() || now - periods_.front().began >= kPeriod)
     periods_.push_front({now, std::max<std::uint64_t>(attempts(), 1) - 1});
   if (periods_.size() > kMostPeriods) periods_.pop_back();
   last_ = now;
@@ -31,7 +35,10 @@ std::optional<RecentFailures> FailureWindow::read(Time now, std::uint64_t attemp
   RecentFailures out{.ago = std::max(now - last_, Duration())};
   Causes causes;
   for (const auto& period : periods_) {
-    if (out.failures >= kEnough || now - period.began > std::chrono::minutes(1)) break;
+    if (now - period.began > std::chrono::minutes(1)) break;
+    const bool goes_on = last_ - period.began < out.lasted + 2 * kPeriod;
+    if (out.failures >= kEnough && (out.lasted >= kPeriod || !goes_on)) break;
+    out.lasted = last_ - period.began;
     out.failures += period.failures;
     out.faults += period.faults;
     // Work that was under way at the first failure was counted before it.

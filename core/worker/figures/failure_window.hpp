@@ -21,6 +21,7 @@ struct RecentFailures {
   std::uint64_t faults = 0;    ///< failures that are no deliberate refusal
   std::uint64_t attempts = 0;  ///< since the first of these failures
   Duration ago{};              ///< of the last one
+  Duration lasted{};           ///< from the first to the last
   std::string commonest{};
 };
 
@@ -28,7 +29,8 @@ class FailureWindow {
  public:
   /// `attempts` includes this one. It is called once in five seconds.
   void note(Time now, std::string_view cause, bool is_fault, const std::function<std::uint64_t()>& attempts);
-  /// Goes back until it has ten failures, but no more than a minute. So it shows a new outage at once.
+  /// Goes back until it has ten failures and five seconds of them, but no more than a minute. So it shows a
+  /// new outage at once.
   std::optional<RecentFailures> read(Time now, std::uint64_t attempts) const;
 
  private:

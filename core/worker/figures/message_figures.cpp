@@ -86,9 +86,10 @@ void TypeFigures::note_failed_start(std::string_view why, Time now) {
 void TypeFigures::note_workflow_end(std::string_view status, const Error* failure, Time now) {
   const LockGuard lock(mutex_);
   ++totals_.ended[status];
-  if (failure != nullptr)
-    failed_workflows_.note(now, cause_of(*failure).substr(0, kLongestCause), is_passing(*failure),
-                           [this]() PH_REQUIRES(mutex_) { return workflow_ends(); });
+  if (failure == nullptr) return;
+  const bool is_fault = is_passing(*failure) && failure->code != ErrorCode::timeout;  // as of a `receive`
+  failed_workflows_.note(now, cause_of(*failure).substr(0, kLongestCause), is_fault,
+                         [this]() PH_REQUIRES(mutex_) { return workflow_ends(); });
 }
 
 TypeTotals TypeFigures::totals() const {

@@ -364,6 +364,7 @@ TEST_CASE("doctor: it judges by the share of failures, and refusals are never cr
                                             {"faults", faults},
                                             {"attempts", 100},
                                             {"ago_ms", ago_ms},
+                                            {"lasted_ms", 5'000},
                                             {"commonest", "timeout"}}};
     return examine(of);
   };
@@ -374,6 +375,12 @@ TEST_CASE("doctor: it judges by the share of failures, and refusals are never cr
   CHECK(only(judge("type", 50, 50, 20'000)).severity == Severity::ok);
   CHECK(only(judge("type", 50, 50)).text ==
         "50 of the last 100 messages and starts of the type 'cart' have failed on b, mostly with 'timeout'");
+  auto& failures = inside(of.now.nodes[1])["failures"];
+  failures[0]["lasted_ms"] = 100;
+  CHECK(only(examine(of)).severity == Severity::warning);
+  CHECK(judge("gateway", 50, 0).empty());
+  failures.push_back(Json(failures[0]));
+  CHECK(only(examine(of)).check == "gateway_fails");
 }
 
 }  // namespace doctor_test
