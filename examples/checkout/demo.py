@@ -124,7 +124,8 @@ def take_orders(shop: Shop) -> list[int]:
         except BaseException:
             shop.is_closed.set()
             raise
-    return [order for order in orders if 'payment' in shop.post(f'call/checkout/{order}/workflow_result', {})]
+    results = {order: shop.post(f'call/checkout/{order}/workflow_result?timeout=1m', {}) for order in orders}
+    return [order for order, result in results.items() if 'payment' in result]
 
 
 def audit(shop: Shop, paid: list[int]) -> None:
