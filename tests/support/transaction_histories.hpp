@@ -225,7 +225,8 @@ class TransactionHistory {
     const auto by = node.held.at(id).by;
     play(node, {Commit{by, 1, std::make_shared<const Changes>(std::move(changes))}});
     play(node, {EraseEnded{{"w/none", id}, reason == 4 ? kRetention : reason == 5 ? EraseEnded::kSoon : 0}});
-    play(node, {FindViews{"w", {}, id, {}, 1}, Look{kLastNumber, node.id, true}});
+    play(node, {FindViews{"w", {}, id, {}, 1}});
+    play(node, {Look{kLastNumber, node.id, true}});
     play(node, {claim_or_activate(node, id)});
     play(node, {ReadEntries{node.held.at(id).by}});
   }
@@ -410,7 +411,7 @@ inline void check_transaction_histories(Backend& backend, int steps, std::uint32
     REQUIRE(got.step() == expected);
   }
   CHECK(got.expire_imported() == wanted.expire_imported());
-  if (is_complete) CHECK(wanted.cases().size() == 7);
+  if (is_complete) CHECK(wanted.cases().size() == 8);
   CHECK(wanted.outcomes().size() == static_cast<std::size_t>(Outcome::full) + 1);
 }
 

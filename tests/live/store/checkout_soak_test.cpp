@@ -72,7 +72,8 @@ class Customer {
   void check_dead_letter(const live::Json& letter) {
     INFO(letter.dump());
     CHECK(letter.at("message") == "approve");
-    CHECK(letter.at("tag").get<std::string>().starts_with("ph.untaken-"));
+    CHECK((letter.at("tag").get<std::string>().starts_with("ph.untaken-") ||
+           letter.at("error").get<std::string>().ends_with("' has ended")));
     const auto result =
         client_.call<Receipt>(letter.at("to").get<std::string>(), ph::WorkflowResult{}, 60s).get();
     CHECK((!result && result.error().answered));

@@ -219,7 +219,8 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
   Costs costs_{};
 };
 
-/// The margins are for deeper indexes, split pages and the remains of earlier rounds.
+/// The margins are for deeper indexes, split pages and the remains of earlier rounds: an update that finds no
+/// room in its page leaves a dead index entry, which the next read passes.
 void check_no_growth(const Costs& small, const Costs& large) {
   std::string table;
   for (const auto& entry : large) {
@@ -232,7 +233,7 @@ void check_no_growth(const Costs& small, const Costs& large) {
     INFO(entry.first);
     CHECK(before.trips == 1);
     CHECK(after.trips == 1);
-    CHECK(after.read <= before.read * 5 / 4 + kRequests);
+    CHECK(after.read <= before.read * 5 / 4 + 2 * kRequests);
     CHECK(after.pages <= before.pages * 2 + 20);
     CHECK(after.written <= before.written + 5);
     CHECK(after.wal <= before.wal * 3 / 2 + 16'384);

@@ -130,7 +130,7 @@ TEST_CASE("workflow runs: a cancellable one does not begin after a cancel that w
 TEST_CASE("workflow runs: attempts that a graceful stop cuts off do not count as deaths of the node") {
   Log ran;
   Flows flows(fan(1, ran), {}, false, "drain_timeout = 1s");
-  set_run_time(flows, "1min");
+  set_run_time(flows, "60s");
   flows.begin();
   for (int deploys = 0; deploys < 8; ++deploys) {
     (void)flows.leave("a");

@@ -179,7 +179,9 @@ TEST_CASE("workflows: an ended one is dormant at once, and the `keep` of the run
   flows.deploy(done, {.keep = 1min});
   flows.run_for(30s);
   CHECK(flows.stored_entities().size() == 1);
-  CHECK_FALSE(flows.run_until([&] { return !flows.runs_on("flow/1").empty(); }, 1min));
+  CHECK(flows.result("flow/2") == "done");
+  flows.run_for(100ms);
+  CHECK_FALSE(flows.run_until([&] { return !flows.runs_on("flow/2").empty(); }, 70s));
   CHECK(flows.stored_entities().empty());
 }
 
