@@ -179,6 +179,7 @@ class Steps {
     const auto shared = std::make_shared<Shared>(std::forward<Work>(work));
     std::vector<detail::StepWork> works;
     for (Item item : items)
+      // NOLINTNEXTLINE(performance-inefficient-vector-operation): a range need not have a size
       works.emplace_back([shared, item = std::move(item)](std::string_view key, const std::stop_token& stop) {
         return detail::stored_result_of<Shared, const Item>(*shared, key, stop, item);
       });

@@ -88,8 +88,9 @@ TEST_CASE("postgresql: a node also leaves it in the middle of a save that no soc
   const auto backend =
       store::open_postgresql(first.where() + "," + host_of_second + "&connect_timeout=2", "probe");
   first.pause();
+  const std::size_t large = 20'000'000;
   const auto left = backend.value()->carry_out(
-      {store::Save{store::uid(1), store::gen(1), 1, store::bytes(std::string(20'000'000, 'r'))}});
+      {store::Save{store::uid(1), store::gen(1), 1, store::bytes(std::string(large, 'r'))}});
   CHECK(left.error().message.starts_with("the server hangs"));
 }
 

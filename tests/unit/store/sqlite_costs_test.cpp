@@ -9,6 +9,7 @@
 
 #include "core/store/spec_version.hpp"
 #include "core/store/sqlite/sqlite_rules.hpp"
+#include "core/store/sqlite/store_file.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 

@@ -169,7 +169,7 @@ class Player {
   void put_node_with_store_first() {
     if (std::ranges::all_of(members_, recorder_.lacks_store))
       world_.start_node(members_.emplace_back(new_name()), {});
-    std::ranges::stable_partition(members_, std::not_fn(recorder_.lacks_store));
+    std::stable_partition(members_.begin(), members_.end(), std::not_fn(recorder_.lacks_store));
   }
 
   // -- the end

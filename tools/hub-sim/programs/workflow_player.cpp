@@ -42,6 +42,7 @@ std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::stri
 
 void WorkflowPlayer::finish(const std::string& node) {
   std::vector<Outcome> outcomes;
+  outcomes.reserve(recorder_.workflows.size());
   for (int workflow = 0; workflow < std::ssize(recorder_.workflows); ++workflow)
     outcomes.push_back({output_of(workflow, node)});
   const auto is_own = [](const testing::StoredMessage& one) {

@@ -91,7 +91,8 @@ class FlowInterpreter {
     const auto once = [&](std::string_view key, const std::stop_token&) { return work(step, key); };
     if (!step.has("each")) co_return see(step, text_of(co_await steps_->run(name_of(step), once, options)));
     const auto each = [&](int /*item*/, std::string_view key) { return work(step, key); };
-    const auto all = steps_->run_each(name_of(step), std::views::iota(0, 3), each, options);
+    const std::vector items{0, 1, 2};
+    const auto all = steps_->run_each(name_of(step), items, each, options);
     for (const auto& result : co_await all) see(step, text_of(result));
   }
 
