@@ -22,8 +22,11 @@ void report_dead_reminder(WorkerCell& cell, const HandlerRun& run) {
 void refuse_sent(WorkerCell& cell, const HandlerRun& run) {
   const auto& message = run.message->message;
   const bool waits = has_other_version(cell, message);
-  // A message that is older than this node may come from a version that it has not seen, and that returns.
-  if (!waits && run.waited > cell.engine().uptime()) return cell.durable()->inbox().fail(*run.misfit);
+  // A node that has restarted may not have seen the version that has sent it, and that version may return.
+  const auto uptime = cell.engine().uptime();
+  const bool may_be_newer =
+      run.waited > uptime || (run.handler == nullptr && uptime < std::chrono::minutes(1));
+  if (!waits && may_be_newer) return cell.durable()->inbox().fail(*run.misfit);
   cell.durable()->refuse(run, waits);
   if (!waits) return;
   cell.raise(WorkerConcerns::message_waits,

@@ -1,7 +1,9 @@
 // Saves that the database rejects, or that are too large: only their cause fails.
 #include "tests/sim/store_load_site.hpp"
 
-namespace store_load_test {
+namespace store_rejections_test {
+
+using namespace store_load_test;
 
 TEST_CASE("a save that the database rejects fails its own calls, and the entity goes on") {
   Site site;
@@ -74,4 +76,4 @@ TEST_CASE("a sent message whose save the database rejects becomes a dead letter,
   CHECK(site.has_logged("the database has rejected a save of 'tally/0': a constraint"));
 }
 
-}  // namespace store_load_test
+}  // namespace store_rejections_test

@@ -49,6 +49,7 @@ TEST_CASE("workflow waits: a cancel that was stored in time beats the timer") {
 
 TEST_CASE("workflow waits: a sent message that does not fit delays no sleep") {
   Flows flows(nap);
+  flows.run_for(1min);
   flows.begin();
   REQUIRE(flows.send("a", "flow/1", Add{}));
   CHECK((flows.result("flow/1", 10s) == "charged" && dead_messages(flows) == Log{"add"}));
