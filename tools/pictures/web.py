@@ -106,7 +106,7 @@ def main():
         for number in range(5):
             threading.Thread(target=cluster.load, args=(number,), daemon=True).start()
         url = cluster.start('web', 'zmq-monitor', cluster.endpoints[0], 'web', '--listen', '127.0.0.1:0').split()[-1]
-        with browser.Browser(1280, 1130) as page:
+        with browser.Browser(1280, 790) as page:
             page.open(url)
             settled(page, 25)
             take(page, 'web-light')
