@@ -26,7 +26,6 @@
 namespace {
 
 std::atomic<std::uint64_t> allocations{0};
-std::atomic<std::uint64_t> syncs{0};
 
 /// While it lives, the loop is not woken for what this thread gives it. Else the scheduler would decide how
 /// many messages travel together: under strace, on a busy machine, each goes by itself.
@@ -53,12 +52,6 @@ extern "C" ssize_t write(int fd, const void* data, std::size_t size) {
     return ::syscall(SYS_write, fd, data, size);
   OneWakeUp::current->event_fd = fd;
   return static_cast<ssize_t>(size);
-}
-
-// SQLite calls it once for each commit.
-extern "C" int fdatasync(int fd) {
-  ++syncs;
-  return static_cast<int>(::syscall(SYS_fdatasync, fd));
 }
 
 // For the libraries, too. Inlined, g++ takes malloc and delete for a wrong pair.
@@ -239,8 +232,7 @@ int main(int argc, char** argv) {
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());
   modes.at(mode)(hub, std::atoi(argv[3]));
-  std::printf("%llu %llu\n", static_cast<unsigned long long>(allocations.load()),
-              static_cast<unsigned long long>(syncs.load()));
+  std::printf("%llu\n", static_cast<unsigned long long>(allocations.load()));
   std::fflush(stdout);
   folder.reset();  // _Exit runs no destructors
   std::_Exit(0);   // a node that ends is dialled again by the others, for as long as they take to end

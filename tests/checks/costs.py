@@ -20,10 +20,10 @@ LIMITS = {
     # To 1,000 pooled workers, with CURVE.
     ("remote", "spread"): (2.4, 11_500, 0.6),
     ("remote", "cast"): (0.5, 2_900, 1),
-    # To a durable child on SQLite: a lookup of the key, and a save.
-    ("remote", "keyed"): (46, 280_000, 140),
+    # To a durable child on SQLite: a save. A new key needs no read.
+    ("remote", "keyed"): (38, 230_000, 130),
     # Three steps on SQLite, from the start to the erasure.
-    ("local", "workflow"): (900, 4_000_000, 900, 6),
+    ("local", "workflow"): (600, 2_000_000, 600, 6),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
     ("local", "client"): (40, 66_000, 120),
     ("local", "start"): (12, 48_000, 3),
@@ -34,7 +34,7 @@ LIMITS = {
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
          ("remote", "calls"): (2_000, 32_000), ("remote", "spread"): (2_000, 42_000),
          ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000),
-         ("local", "workflow"): (100, 600)}
+         ("local", "workflow"): (50, 250), ("remote", "keyed"): (500, 3_500)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
@@ -53,9 +53,13 @@ def number(text, pattern):
 
 def count(program, where, what, times):
     command = [program, where, what, str(times)]
-    allocations, commits = map(int, run(command).stdout.split())
-    return (allocations, number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)"),
-            number(run(STRACE + command).stderr, r"^ *(\d+) total$") if may_trace() else 0, commits)
+    allocations = int(run(command).stdout.split()[0])
+    instructions = number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)")
+    if not may_trace():
+        return allocations, instructions, 0, 0
+    calls = run(STRACE + command).stderr
+    commits = number(calls, r"^ *(\d+) fdatasync$") if what == "workflow" else 0  # SQLite has one for each
+    return allocations, instructions, number(calls, r"^ *(\d+) total$"), commits
 
 
 @cache

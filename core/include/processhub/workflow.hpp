@@ -328,6 +328,11 @@ template <class W, class Out, class In>
 struct WorkflowSignature<Flow<Out> (W::*)(Steps&, In) const>
     : WorkflowSignature<Flow<Out> (W::*)(Steps&, In)> {};
 
+// g++ warns of this frame if the workflow is in an anonymous namespace.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wsubobject-linkage"
+#endif
 template <class Output, class W, class Input>
 Flow<Result<Bytes>> run_workflow(Steps& steps, std::unique_ptr<W> object, Result<Input> input) {
   const auto flow = object->run(steps, std::move(*input));
@@ -339,6 +344,7 @@ Flow<Result<Bytes>> run_workflow(Steps& steps, std::unique_ptr<W> object, Result
     co_return stored_result(output);
   }
 }
+#pragma GCC diagnostic pop
 
 template <class W, class Factory>
 std::unique_ptr<W> make_workflow(const Factory& factory) {
