@@ -61,7 +61,8 @@ def fields(facts: Facts) -> str:
 def metrics(facts: Facts) -> str:
     def label(name: str, values: list[str]) -> str:
         """A label with one value here has others elsewhere, such as a version or an error code."""
-        return code(name) + (': ' + ', '.join(map(code, values)) if len(values) > 1 else '')
+        is_fixed = len(values) > 1 and name != 'thread'  # threads start when they are needed
+        return code(name) + (': ' + ', '.join(map(code, values)) if is_fixed else '')
     return table(['Metric', 'Type', 'Labels', 'Meaning'],
                  ([code(one['name']), one['kind'], '; '.join(label(*each) for each in one['labels'].items()),
                    prose(one['help'])] for one in facts))
