@@ -6,6 +6,7 @@ import unittest
 from pathlib import Path
 
 import tutorial
+from precompiled import cached, with_precompiled
 
 LINKS = Path(__file__).resolve().parents[2] / "tools/docs/links.py"
 
@@ -31,6 +32,17 @@ class Checks(unittest.TestCase):
         self.assertTrue(self.step_works("$ echo a   b c\na ... c\n"))
         self.assertFalse(self.step_works("$ echo 98\n100\n"))
         self.assertFalse(self.step_works("$ false\n"))
+
+    def test_a_cached_precompiled_header_follows_a_changed_comment(self):
+        with tempfile.TemporaryDirectory() as name:
+            folder = Path(name)
+            compiler = ["env", f"CCACHE_DIR={folder}/cache", *cached("c++", folder, folder), f"-I{folder}"]
+            for comment in ("old", "newer"):
+                (folder / "one.hpp").write_text(f"#pragma once\nstruct A {{}};  // {comment}\n", "utf-8")
+                (folder / "page.cpp").write_text(f"#include <one.hpp>\nA {comment};\n", "utf-8")
+                command = with_precompiled(compiler, folder, "one.hpp")
+                compiled = subprocess.run([*command, "-c", folder / "page.cpp", "-o", folder / "page.o"])
+                self.assertEqual(compiled.returncode, 0, comment)
 
 
 unittest.main()

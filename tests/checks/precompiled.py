@@ -1,4 +1,5 @@
 """Precompiled headers, for checks that compile many small files with the same includes."""
+import os
 import shutil
 import subprocess
 
@@ -15,5 +16,7 @@ def with_precompiled(command, folder, *headers):
     """The compiler's command, with these headers precompiled into the folder and included first."""
     header = folder / "precompiled.hpp"
     header.write_text("".join(f"#include <{name}>\n" for name in headers), encoding="utf-8")
-    subprocess.run([*command, "-c", "-x", "c++-header", header, "-o", f"{header}.gch"], check=True)
+    # Without the depend mode, ccache ignores a changed comment. But `#pragma once` compares whole files.
+    subprocess.run([*command, "-MD", "-MF", f"{header}.d", "-c", "-x", "c++-header", header, "-o",
+                    f"{header}.gch"], check=True, env={**os.environ, "CCACHE_DEPEND": "1"})
     return [*command, "-include", str(header)]
