@@ -4,8 +4,7 @@
 #include <chrono>
 #include <memory>
 
-#include "core/api/mailbox_overload.hpp"
-#include "core/api/store_overload.hpp"
+#include "core/api/overload.hpp"
 #include "core/api/views.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
@@ -120,7 +119,7 @@ bool OpenCalls::goes_on(CallToken token, OpenCall& call, const Error& error) {
   auto& retry = call.again->retry;
   // Overload and the limits on entities refuse at once, unless the caller has asked for retries.
   const auto& number = call.again->request.number;
-  if ((is_store_overload(error) || is_mailbox_overload(error)) && number && !number->idempotent) return false;
+  if (was_shed(error) && number && !number->idempotent) return false;
   const auto is_repeated =
       error.code == ErrorCode::overloaded ? &OpenCalls::is_durable_child : &OpenCalls::is_durable;
   if (!call.again->surely && !(this->*is_repeated)(call.id)) return false;

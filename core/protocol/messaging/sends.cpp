@@ -4,8 +4,8 @@
 #include <iterator>
 #include <limits>
 
+#include "core/api/overload.hpp"
 #include "core/api/sending.hpp"
-#include "core/api/store_overload.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {

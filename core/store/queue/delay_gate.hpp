@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include "core/api/overload.hpp"
 #include "core/api/queue_delay.hpp"
-#include "core/api/store_overload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
 

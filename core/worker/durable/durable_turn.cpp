@@ -1,7 +1,7 @@
 #include "core/worker/durable/durable_turn.hpp"
 
 #include "core/api/error_text.hpp"
-#include "core/api/mailbox_overload.hpp"
+#include "core/api/overload.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 
 namespace processhub::runtime {
