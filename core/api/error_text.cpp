@@ -48,7 +48,7 @@ bool may_quote_exception(const Error& error) {
   // A failed child answers `stopped` with its last crash, and the error of a retry can quote an earlier
   // error.
   const bool quotes_crash = error.message.find("' failed: ") != std::string::npos ||
-                            error.message.find(" crashed: ") != std::string::npos;
+                            error.message.find(kCrashedBecause) != std::string::npos;
   return quotes_crash || code == worker_crashed || code == start_failed || code == system;
 }
 

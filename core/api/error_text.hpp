@@ -9,6 +9,9 @@
 
 namespace processhub {
 
+/// Between a worker and the cause of its crash, in the message of `worker_crashed`.
+inline constexpr const char* kCrashedBecause = " crashed: ";
+
 std::string error_text(const Error& error);
 /// Only the error of a handler can have a reason.
 Error error_from_text(ErrorCode code, std::string text, bool answered);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/worker/builtin_handlers.hpp"
@@ -387,7 +388,7 @@ inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& 
   delivery.reply = answer;
   const bool returned = invoke("a handler", message, handler, delivery, false, [] {});
   if (!returned && !give_back(message, answer.get()))
-    answer->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
+    answer->finish({ErrorCode::worker_crashed, cell_->describe() + kCrashedBecause + why_});
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->turn().end_call();
   const bool may_be_kept = handler == nullptr || handler->answers_later || cell_->given_up();

@@ -1,4 +1,5 @@
 // Runs the code of a durable worker, as its DurableTurn directs.
+#include "core/api/error_text.hpp"
 #include "core/worker/transitions.hpp"
 #include "core/worker/unawaited_reply.hpp"
 #include "core/worker/worker_turn.hpp"
@@ -145,7 +146,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   if (!fine && !run.is_from_store() && give_back(message, caller.get())) return false;
   if (!caller) end_cast(measured, run.handler, fine, delivery.refused);
   if (!fine && !run.call && caller)
-    caller->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
+    caller->finish({ErrorCode::worker_crashed, cell_->describe() + kCrashedBecause + why_});
   if (!run.is_from_store() && (fine || run.call)) durable.keep(run);
   return fine;
 }

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/worker/transitions.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -64,7 +65,7 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableTurn& durable, bool s
   if (const auto& loss = cell_->setup().host_loss;
       outcome == TurnOutcome::fail && (!loss || loss->is_suspect)) {
     const auto& why = cell_->ending()->why;
-    durable.on_crash(culprit, why, {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why});
+    durable.on_crash(culprit, why, {ErrorCode::worker_crashed, cell_->describe() + kCrashedBecause + why});
   }
   if (outcome == TurnOutcome::save_and_end ? durable.safe() || durable.given_up() : !durable.awaits_store())
     return std::nullopt;
@@ -214,7 +215,7 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   if (durable != nullptr) durable->describe_crash(cause);
   if (crashed && !cause.undone && !ending.is_routine && !is_bystander) engine_.counters().crash();
   const Error error{crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
-                    cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
+                    cell_->describe() + (crashed ? kCrashedBecause + ending.why : kBeforeItsAnswer),
                     durable != nullptr && durable->is_last(ending.exit, stop_reason())};
   cell_->fail_open_calls(error);
   if (cell_->teardown() == protocol::effect::Teardown::none) cell_->leak_object();

@@ -2,6 +2,7 @@
 // that a dead host has left unhandled.
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 #include "core/worker/hosted_object.hpp"
@@ -52,7 +53,7 @@ bool WorkerTurn::run_hosted(MailItem& first) {
   if (mutated(Mutation::repeats_host_step)) begun = 0;
   for (; begun > 0; --begun)
     engine_.discard(cell_->id(), std::get<protocol::PostedMessage>(ahead.pop_front()->work),
-                    {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
+                    {ErrorCode::worker_crashed, cell_->describe() + kCrashedBecause + why_});
   if (!cell_->given_up()) cell_->turn().put_back(std::exchange(ahead, {}));
   cell_->setup().has_sent_ahead = false;
   if (!cell_->given_up()) return fine;

@@ -19,14 +19,17 @@ void report_dead_reminder(WorkerCell& cell, const HandlerRun& run) {
   if (!is_kept) cell.engine().discard(cell.id(), *run.message, {ErrorCode::worker_crashed, *run.misfit});
 }
 
+/// A node that has restarted may not have seen the version that has sent a message, and that version may
+/// return.
+bool may_be_of_unseen_version(bool has_handler, Duration waited, Duration uptime) {
+  return waited > uptime || (!has_handler && uptime < std::chrono::minutes(1));
+}
+
 void refuse_sent(WorkerCell& cell, const HandlerRun& run) {
   const auto& message = run.message->message;
   const bool waits = has_other_version(cell, message);
-  // A node that has restarted may not have seen the version that has sent it, and that version may return.
-  const auto uptime = cell.engine().uptime();
-  const bool may_be_newer =
-      run.waited > uptime || (run.handler == nullptr && uptime < std::chrono::minutes(1));
-  if (!waits && may_be_newer) return cell.durable()->inbox().fail(*run.misfit);
+  if (!waits && may_be_of_unseen_version(run.handler != nullptr, run.waited, cell.engine().uptime()))
+    return cell.durable()->inbox().fail(*run.misfit);
   cell.durable()->refuse(run, waits);
   if (!waits) return;
   cell.raise(WorkerConcerns::message_waits,

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/api/trace_mark.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -43,7 +44,7 @@ void WorkerTurn::end_cast(const Measured& cast, const HandlerEntry* handler, boo
                           const std::optional<Error>& refused) {
   if (!returned || refused) [[unlikely]]
     cast.figures.note_error(
-        returned ? *refused : Error{ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_},
+        returned ? *refused : Error{ErrorCode::worker_crashed, cell_->describe() + kCrashedBecause + why_},
         engine_.executor().rough_now());
   if (handler != nullptr && handler->answers_later) return;
   if (returned && !refused && !cast.timing) [[likely]]

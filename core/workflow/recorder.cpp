@@ -81,11 +81,9 @@ void Recorder::end(Result<Bytes> output) {
       journal_.cancellation == Cancellation::delivered || journal_.earlier_cancels != 0;
   journal_.status = output ? completed : was_cancelled ? cancelled : failed;
   journal_.ended = now();
-  cell_.setup().figures->note_workflow_end(output          ? "completed"
-                                           : was_cancelled ? "cancelled"
-                                                           : "failed",
-                                           journal_.status == failed ? &output.error() : nullptr,
-                                           cell_.services().executor().rough_now());
+  cell_.setup().figures->note_workflow_end(
+      detail::kEnumNames<WorkflowStatus>[static_cast<std::size_t>(journal_.status)],
+      journal_.status == failed ? &output.error() : nullptr, cell_.services().executor().rough_now());
   journal_.step.clear();
   give_up_signals();
   if (output)

@@ -10,9 +10,8 @@ namespace {
 /// What equal failures of different workers have in common. The text of a returned error may hold users'
 /// data.
 std::string_view cause_of(const Error& error) {
-  constexpr std::string_view kCrashed = " crashed: ";
   if (!error.reason.empty()) return error.reason;
-  const auto at = error.message.find(kCrashed);
+  const auto at = error.message.find(kCrashedBecause);
   if (error.code != ErrorCode::worker_crashed || at == std::string::npos) return to_string(error.code);
   return std::string_view(error.message).substr(at + 1);
 }
