@@ -22,7 +22,7 @@ function chip(name) {
 
 const sum = (values) => values.reduce((a, b) => a + b, 0);
 const most = (values) => Math.max(...values);
-const state = {look: null, chosen: '', paused: false, events: [], waiting: [], drops: new Map(), search: 0, lookAt: 0, movesShown: []};
+const state = {look: null, chosen: '', paused: false, events: [], waiting: [], drops: new Map(), lookAt: 0, movesShown: []};
 
 // ---------------------------------------------------------------------------------------------- light and dark
 
@@ -84,8 +84,9 @@ function showTotals(alive) {
   const answering = alive.filter((row) => !row.error);
   const of = (name) => sum(answering.map((row) => row[name] || 0));
   const total = (label, value) => h('div', {}, h('dt', {}, label), h('dd', {}, value));
+  const children = most([0, ...answering.map((row) => row.children_total || 0)]);
   $('totals').replaceChildren(total(alive.length === 1 ? 'node' : 'nodes', String(alive.length)),
-    total('children', compact(most([0, ...answering.map((row) => row.children_total || 0)]))),
+    total(children === 1 ? 'child' : 'children', compact(children)),
     total('messages/s', compact(of('in_per_s') + of('out_per_s'))), total('calls/s', compact(of('calls_per_s'))),
     total('moving', String(state.look.moves.length)));
   const {entities} = state.look;
@@ -106,6 +107,13 @@ const ms = (value) => value === null || value === undefined ? '–' : quantity(v
 const command = (...words) => h('code', {},
   words.map((word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(' '));
 const emptyRow = (text) => h('li', {className: 'empty'}, text);
+
+/// An answer that comes after a newer request is dropped.
+async function fillList(list, rows) {
+  const turn = list.turn = (list.turn || 0) + 1;
+  const found = await rows().catch((error) => [emptyRow(error.message)]);
+  if (turn === list.turn) list.replaceChildren(...found);
+}
 
 function showMessages(rows) {
   $('messages-card').hidden = rows.length === 0;
@@ -230,7 +238,7 @@ function wanted(event) {
 
 function filterEvents() {
   $('stream').replaceChildren(...state.events.filter(wanted).slice(-300).reverse().map(eventRow));
-  if (!$('stream').childElementCount) $('stream').append(h('li', {className: 'empty'}, 'Nothing yet.'));
+  if (!$('stream').childElementCount) $('stream').append(emptyRow('Nothing yet.'));
 }
 
 /// Many may come at once: they are shown together, the newest above.
@@ -293,7 +301,6 @@ async function ask(what, query) {
 }
 
 async function search() {
-  const turn = ++state.search;
   const node = $('of-node');
   node.replaceChildren();
   if (state.chosen) {
@@ -301,16 +308,11 @@ async function search() {
     all.addEventListener('click', () => choose(state.chosen));
     node.append(chip(state.chosen), all);
   }
-  let rows;
-  try {
+  await fillList($('found'), async () => {
     const children = await ask('children', {q: $('search').value.trim(), node: state.chosen});
-    rows = children.map(childRow);
-    if (!rows.length) rows = [h('li', {className: 'empty'}, $('search').value ? 'No id contains this text.' : 'No children run here.')];
-    if (children.length >= 200) rows.push(h('li', {className: 'empty'}, 'The first 200. Search to see others.'));
-  } catch (error) {
-    rows = [h('li', {className: 'empty'}, `Request failed: ${error.message}`)];
-  }
-  if (turn === state.search) $('found').replaceChildren(...rows);
+    if (!children.length) return [emptyRow($('search').value ? 'No id contains this text.' : 'No children run here.')];
+    return [...children.map(childRow), ...(children.length >= 200 ? [emptyRow('The first 200. Search to see others.')] : [])];
+  });
 }
 
 function childRow(child) {
@@ -393,7 +395,7 @@ function explanation(child) {
   if (child.durable) fact('Durable', 'its state is in the store');
   const events = (child.events || []).slice(-60).reverse();
   return [facts, h('h3', {}, 'What happened to it'), h('ol', {className: 'stream'}, ...(events.length ? events.map((e) => eventRow({...e, children: []})) :
-    [h('li', {className: 'empty'}, 'No events remain in the journals of the nodes.')])),
+    [emptyRow('No events remain in the journals of the nodes.')])),
     h('details', {}, h('summary', {}, 'As JSON'), h('pre', {}, JSON.stringify({...child, events: undefined}, null, 2)))];
 }
 

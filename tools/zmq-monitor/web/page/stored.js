@@ -6,13 +6,6 @@ function entityRow(id, kind, where) {
   return h('li', {}, button);
 }
 
-/// An answer that comes after a newer request is dropped.
-async function fillList(list, rows) {
-  const turn = list.turn = (list.turn || 0) + 1;
-  const found = await rows().catch((error) => [emptyRow(error.message)]);
-  if (turn === list.turn) list.replaceChildren(...found);
-}
-
 const listStored = () => fillList($('stored'), async () => {
   const page = await ask('entities', {type: $('stored-type').value, key: $('stored-key').value.trim()});
   const rows = page.entities.map((one) => entityRow(one.id,
