@@ -39,9 +39,6 @@ class ConnectionsTest(OrdersTest):
         self.assertEqual(events.read(13), b'retry: 1000\n\n')
         return events
 
-    def doctor(self):
-        return self.run_tool('zmq-monitor', '--json', 'doctor', check=False)
-
     def metric(self, name):
         with urllib.request.urlopen(f'http://{self.metrics}/metrics', timeout=20) as page:
             return float(re.search(rf'(?m)^processhub_gateway_{name}\b.* (\S+)$', page.read().decode())[1])
@@ -86,9 +83,9 @@ class ConnectionsTest(OrdersTest):
         for caller in callers:
             self.ask(caller)
             caller.request('POST', '/v1/call/stuck/get?timeout=2m')
-        self.assertNotIn('gateway_full', self.doctor())
+        self.assertNotIn('gateway_full', self.doctor('--json'))
         self.assertRaises(OSError, self.ask, self.connect(self.trust()))
-        self.assertIn('gateway_full', self.doctor())
+        self.assertIn('gateway_full', self.doctor('--json'))
         self.assertEqual(self.metric('refused_connections_total'), 1)
         for connection in reader, *callers:
             connection.close()
@@ -109,24 +106,24 @@ class ConnectionsTest(OrdersTest):
             new.replace(file)
             eventually(lambda: self.http('POST', 'call/order/1/get', token=name).status == status)
             streams[name].read()
-            self.assertEqual('gateway_tokens' in self.doctor(), is_broken)
+            self.assertEqual('gateway_tokens' in self.doctor('--json'), is_broken)
             self.assertEqual(self.metric('token_file_broken'), is_broken)
         self.http('POST', 'call/room/lobby/say', {'key': '1', 'name': 'ada', 'text': 'hello'}, token='k')
         self.assertTrue(any(line.startswith(b'data: {"body') for line in streams['k']))
         self.tokens(k='')
-        eventually(lambda: 'gateway_tokens' not in self.doctor())
+        eventually(lambda: 'gateway_tokens' not in self.doctor('--json'))
 
     def test_a_certificate_is_renewed_without_a_restart(self):
         self.start_orders(*write_certificate(self.folder, days=2))
-        self.assertIn('expires on', self.doctor())
+        self.assertIn('expires on', self.doctor('--json'))
         expiry = self.metric('certificate_expiry_timestamp_seconds')
         write_certificate(self.folder / 'new')
         (self.folder / 'new/key.pem').replace(self.folder / 'key.pem')
-        eventually(lambda: 'does not match' in self.doctor())
+        eventually(lambda: 'does not match' in self.doctor('--json'))
         earlier = self.connect(self.trust())
         self.assertEqual(self.ask(earlier).status, 200)
         (self.folder / 'new/certificate.pem').replace(self.folder / 'certificate.pem')
-        eventually(lambda: 'gateway_certificate' not in self.doctor())
+        eventually(lambda: 'gateway_certificate' not in self.doctor('--json'))
         for connection in earlier, self.connect(self.trust()):
             self.assertEqual(self.ask(connection).status, 200)
         self.assertGreater(self.metric('certificate_expiry_timestamp_seconds'), expiry)

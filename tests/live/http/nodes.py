@@ -56,6 +56,9 @@ class NodesTest(unittest.TestCase):
     def log(self, name):
         return (self.folder / f'{name}.log').read_text()
 
+    def doctor(self, *flags):
+        return self.run_tool('zmq-monitor', *flags, 'doctor', check=False)
+
     def run_tool(self, program, *words, check=True):
         done = subprocess.run([BUILD / program, '--connect', list(self.addresses.values())[-1], *words],
                               capture_output=True, text=True, timeout=30)

@@ -5,9 +5,6 @@ from orders import OrdersTest
 
 
 class OutcomesTest(OrdersTest):
-    def doctor(self):
-        return self.run_tool('zmq-monitor', 'doctor', check=False)
-
     def test_failing_workflows_and_refused_requests_are_named_with_their_error(self):
         self.start('a', plugin('checkout'))
         self.post('a', 'call/stock/tea/restock', {'count': 0})

@@ -19,9 +19,6 @@ class StoredWorkTest(NodesTest):
     def state(self):
         return self.hubctl('call', 'clerk/1', 'get')
 
-    def doctor(self):
-        return self.run_tool('zmq-monitor', 'doctor', check=False)
-
     def tags(self, *flags):
         lines = self.run_tool('hubctl', 'messages', *flags).splitlines()
         return [line.split()[0] for line in lines if 'clerk/1' in line]

@@ -80,9 +80,6 @@ class ExportTest(CollectorTest):
     def expect(self, *counts):
         eventually(lambda: self.counts() == counts)
 
-    def doctor(self):
-        return self.run_tool('zmq-monitor', '--json', 'doctor', check=False)
-
     def stop(self):
         self.processes['a'].terminate()
         self.assertEqual(self.processes['a'].wait(30), 0)
@@ -97,15 +94,15 @@ class ExportTest(CollectorTest):
                    for count in ('2', 99, 0, [])]
         self.start_node(self.start_collector((401, {}, {'message': 'key tulip'}), (500, {}, []), *partial))
         self.expect(0, 5, 1)
-        self.assertRegex(self.doctor(), '(?s)otlp_collector.*HTTP status 401"')
+        self.assertRegex(self.doctor('--json'), '(?s)otlp_collector.*HTTP status 401"')
         for counts in (0, 10, 1), (3, 12, 1):
             self.call()
             self.expect(*counts)
-        self.assertIn('rejected 2 of 5 spans: too old', self.doctor())
+        self.assertIn('rejected 2 of 5 spans: too old', self.doctor('--json'))
         for counts in (3, 17, 1), (8, 17, 0), (13, 17, 0):
             self.call()
             self.expect(*counts)
-        self.assertNotIn('otlp_collector', self.doctor())
+        self.assertNotIn('otlp_collector', self.doctor('--json'))
 
     def test_a_throttled_node_bounds_its_queue_and_stops(self):
         self.start_node(self.start_collector((503, {'Retry-After': 'Fri, 31 Dec 2077 23:59:59 GMT'}, {})),
@@ -127,7 +124,7 @@ class ExportTest(CollectorTest):
         closed.bind(('127.0.0.1', 0))
         self.start_node(f'http://127.0.0.1:{closed.getsockname()[1]}', BSP_EXPORT_TIMEOUT=1)
         self.expect(0, 5, 1)
-        self.assertIn('collector is unreachable', self.doctor())
+        self.assertIn('collector is unreachable', self.doctor('--json'))
         self.assertNotRegex(self.log('a'), 'warning|error')
 
     def test_variables_and_mutual_tls(self):

@@ -75,9 +75,6 @@ class PostgresqlWorkflowsTest(OnPostgresql, StoredWorkflowsTest):
 
 
 class WorkflowToolsTest(WorkflowTest, CollectorTest):
-    def doctor(self):
-        return self.run_tool('zmq-monitor', 'doctor', check=False)
-
     def test_a_blocked_workflow_is_named_shown_and_retried(self):
         self.start_flows('--masked=password')
         errand = {'needs_file': str(self.folder / 'file'), 'password': 'secret'}
