@@ -65,6 +65,24 @@ class AwaitedErasures {
   bool under_way_ = false;
 };
 
+/// Erasures that this node has asked for in place of another node. A poll may have reported the tombstone
+/// before this node knew of the child, so only a later one shows that something was erased.
+class ProxiedErasures {
+ public:
+  void on_asked(const Uid& uid) { answered_at_[uid] = kNever; }
+  void on_answered(const Uid& uid, Time now) {
+    if (const auto found = answered_at_.find(uid); found != answered_at_.end()) found->second = now;
+  }
+  bool take(const Uid& uid) { return answered_at_.erase(uid) != 0; }
+  /// The store has reported all that it had at that time.
+  void on_polled(Time asked_at) {
+    std::erase_if(answered_at_, [asked_at](const auto& one) { return one.second < asked_at; });
+  }
+
+ private:
+  std::map<Uid, Time> answered_at_{};
+};
+
 /// The ids that were stopped on this node, or finished here, in the last minutes. A durable child
 /// whose start has crossed the stop of its parent is recognised by this, and ends too. Loop thread.
 class RecentStops {

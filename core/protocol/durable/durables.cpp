@@ -62,6 +62,7 @@ bool Durables::has_polled_since(Time time) {
 void Durables::tick() {
   if (!on()) return;
   if (ctx_.now >= next_.look) look();
+  store_missed_edits();
   judge_reach();
   fence_reads();
   stopped_.expire(ctx_.now);
@@ -84,7 +85,7 @@ void Durables::judge_reach() {
 
 Time Durables::next_deadline() const {
   if (!on()) return kNever;
-  if (fenced_upto_.value_or(kNoNumber) != kNoNumber) return ctx_.now;
+  if (fenced_upto_.value_or(kNoNumber) != kNoNumber || !proxied_edits_.to_check.empty()) return ctx_.now;
   auto next = next_.look;
   if (asked_at_ != kNever && reach_ != StoreReach::lost)
     next = std::min(next, is_silent() ? asked_at_ + ctx_.config.store_wait : asked_at_ + kPatience);
@@ -127,10 +128,9 @@ void Durables::on_removing(const Child& child, Removal cause) {
   erase({child.uid, child.spec->spec.id, current_spec(child)});
 }
 
-/// The node that has removed the child has ended before the store knew of it.
+/// The node that has removed the child may have ended before the store knew of it.
 void Durables::erase_for_remover(store::Erase request) {
-  if (!is_erasing(request.uid))
-    ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::removed_elsewhere), request.id);
+  if (!is_erasing(request.uid)) proxied_erasures_.on_asked(request.uid);
   vacancies_.add(request.id);
   erase(std::move(request));
 }
@@ -161,17 +161,18 @@ void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
 
 void Durables::on_going(const Child& child) {
   if (!on() || !child.durable() || child.is_entity()) return;
+  proxied_edits_.stored.erase(child.uid);
   vacancies_.add(child.spec->spec.id);
   if (!is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
 }
 
-void Durables::on_edited(const Child& child) {
+void Durables::store_edit(const Child& child, Time asked_at) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
   // Before its first worker has claimed it, the child has no row. A claim below all workers' creates that.
   if (std::ranges::none_of(child.entries(), &Entry::runs_as_active))
     ctx_.emit(effect::AskStore{
         store::Claim{child.uid, child.spec->spec.id, stored_spec(*child.spec), {0, 0, ctx_.self()}}});
-  unanswered_.edits.emplace(child.uid, ctx_.now);
+  unanswered_.edits.emplace(child.uid, asked_at);
   auto spec = store::with_spec_version(*current_spec(child), child.value->noted.version);
   ctx_.emit(effect::AskStore{store::Edit{child.uid, std::make_shared<const Bytes>(std::move(spec))}});
 }
@@ -216,7 +217,26 @@ void Durables::store_edits_of(NodeId member, const SpecDelta& delta) {
   if (!on() || delta.values.empty() || !lacks_store(member)) return;
   for (const auto& [uid, value] : delta.values)
     if (const auto* child = find_owned(uid); child != nullptr && value.noted.writer == member)
-      on_edited(*child);
+      store_edit_for_writer(*child, ctx_.now);
+}
+
+void Durables::store_edit_for_writer(const Child& child, Time asked_at) {
+  const std::pair edit(child.value->noted.version, child.value->noted.writer);
+  if (std::exchange(proxied_edits_.stored[child.uid], edit) != edit) store_edit(child, asked_at);
+}
+
+/// An edit may also come with a pull, or before this node owns the child.
+void Durables::on_child_changed(const Child& child) {
+  if (on() && child.spec && child.value->noted.metadata && child.durable() &&
+      lacks_store(child.value->noted.writer))
+    proxied_edits_.to_check.insert(child.uid);
+}
+
+/// Their age is unknown, so they yield to a later version in the store.
+void Durables::store_missed_edits() {
+  for (const auto& uid : std::exchange(proxied_edits_.to_check, {}))
+    if (const auto* child = find_owned(uid); child != nullptr && lacks_store(child->value->noted.writer))
+      store_edit_for_writer(*child, Time::min());
 }
 
 void Durables::renew(const Child& child, const SpecRecord& heir) {
@@ -240,6 +260,7 @@ void Durables::on(const store::Claim& claim, const store::Claim::Answer& answer)
 
 void Durables::on(const store::Erase& erase, const store::Status& answer) {
   if (erase.only_if_unsaved) return on_withdrawn(erase.uid, answer.outcome);
+  proxied_erasures_.on_answered(erase.uid, ctx_.now);
   if (unanswered_.erasures.erase(erase.uid) != 0) events_.on_erase_answered(erase.uid);
 }
 
@@ -292,6 +313,7 @@ void Durables::on(const store::Look& /*look*/, const store::Look::Answer& news) 
   to_save_again_ = supervisor_.save_again(to_save_again_);
   next_.look = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
   if (!news.more) polled_at_ = asked_at;
+  if (!news.more) proxied_erasures_.on_polled(asked_at);
   if (!news.more) events_.on_looked_for(vacancies_.close());
   if (news.more || to_save_again_ != kNoNumber) look();
 }
@@ -323,6 +345,9 @@ void Durables::take(const store::Look::Answer& news) {
         registry_.remove_spec(row.uid);
       }
       awaited_.on_erased(row.uid);
+      // A child that no node has claimed, such as the loser of two starts, has stored nothing.
+      if (proxied_erasures_.take(row.uid) && row.generation.node)
+        ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::removed_elsewhere), row.id);
       const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row);
       if (record &&
           events_.on_stopped_before(record->spec.whole(), read_stopped_section(*row.spec), row.uid.origin) &&

@@ -98,7 +98,8 @@ class Durables {
   /// It goes on from its state as this one, which has another spec.
   void renew(const Child& child, const SpecRecord& heir);
   /// Somebody has changed its metadata.
-  void on_edited(const Child& child);
+  void on_edited(const Child& child) { store_edit(child, ctx_.now); }
+  void on_child_changed(const Child& child);
   /// And the store does not have that yet.
   bool is_editing(const Uid& uid) const { return unanswered_.edits.contains(uid); }
   /// Removed, but not yet in the store: it might come back.
@@ -149,6 +150,9 @@ class Durables {
   void note_displaced(const Uid& uid, const Generation& latest);
   void erase(store::Erase request);
   void erase_for_remover(store::Erase request);
+  void store_edit(const Child& child, Time asked_at);
+  void store_edit_for_writer(const Child& child, Time asked_at);
+  void store_missed_edits();
 
   Context& ctx_;
   Registry& registry_;
@@ -201,6 +205,13 @@ class Durables {
   };
   UnansweredWrites unanswered_{};
   AwaitedErasures awaited_{};
+  ProxiedErasures proxied_erasures_{};
+  /// Changes of metadata by members without a store.
+  struct ProxiedEdits {
+    std::set<Uid> to_check{};
+    std::map<Uid, std::pair<std::uint64_t, NodeId>> stored{};  ///< the last version and its writer
+  };
+  ProxiedEdits proxied_edits_{};
   Vacancies vacancies_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
   std::map<Uid, Generation> displaced_by_{};

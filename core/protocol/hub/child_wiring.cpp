@@ -36,6 +36,7 @@ void ChildWiring::on_child_changed(Child& child) {
   }
   hub_.registry_sync.saver().on_child_changed(child);
   hub_.quarantine.on_child_changed(child);
+  hub_.durables.on_child_changed(child);
   hub_.placement.enqueue(child);
   if (hub_.requests.waits_for(child)) hub_.requests.on_child_changed(child);
   hub_.calls.on_child_changed(child);
