@@ -51,6 +51,13 @@ void ChildWiring::pass_on_place(const Child& child) {
   if (const auto to = next_place(child); to != hub_.ctx.self()) hub_.topics.on_elsewhere(child.uid, to);
 }
 
+/// New owners change no row. A node that leaves may keep the place of a child that has never come.
+void ChildWiring::on_redistribution_end() {
+  hub_.own.redistribution.end();
+  for (const auto& uid : hub_.topics.kept_places())
+    if (const auto* child = hub_.registry.find(uid)) pass_on_place(*child);
+}
+
 /// Where a child that has ended here runs next, as far as is known. Of a durable one only the active instance
 /// subscribes.
 NodeId ChildWiring::next_place(const Child& child) const {

@@ -87,7 +87,7 @@ class ChildWiring final : public ChildEvents {
   bool tables_current() override { return hub_.registry_sync.tables_current(); }
   // -- PlacementEvents
   void on_redistribution_begin() override { hub_.own.redistribution.begin(); }
-  void on_redistribution_end() override { hub_.own.redistribution.end(); }
+  void on_redistribution_end() override;
   void remove_child(Child& child, Removal cause) override;
   bool on_becoming_active(const Child& child, Loss loss) override {
     if (loss == Loss::none) return true;

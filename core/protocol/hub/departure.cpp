@@ -115,7 +115,8 @@ bool Departure::said_farewell() {
   }
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = calls_.open_calls().size() == 0 || membership_.up_peers().empty();
-  return (farewells_.empty() && links_.data_idle() && answered && !quorum_.owes_admission()) ||
+  const bool has_sent_all = links_.data_idle() && !topics_.has_places_to_tell();
+  return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
 }
 
@@ -128,6 +129,7 @@ void Departure::on(NodeId from, const Farewell& m) {
 
 /// Only its publisher can be asked for a reliable message, so that has to stay until all are here.
 void Departure::answer_farewells() {
+  if (topics_.has_places_to_tell()) return;  // maybe to a leaver, which must pass them on
   std::erase_if(leavers_, [this](NodeId leaver) {
     if (!topics_.has_all_of(leaver) && membership_.is_up(leaver)) return false;
     links_.send(leaver, Lane::data, Farewell{true});

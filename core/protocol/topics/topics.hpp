@@ -67,10 +67,12 @@ class Topics {
   /// The child, which ran here, runs there next; no node: nowhere.
   void on_gone(const Uid& uid, NodeId to);
   bool keeps_place_of(const Uid& uid) const { return !parted_.empty() && parted_.contains(uid); }
+  std::vector<Uid> kept_places() const;
   /// It belongs there by now.
   void on_elsewhere(const Uid& uid, NodeId node);
   /// `local`: the child here, if there is one.
   void on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up);
+  bool has_places_to_tell() const { return !leaving_.empty() || !have_left_.empty(); }
 
   // -- readers with a position (topics_replay.cpp)
   void on(const event::AskTopicPosition& ask, const Membership& membership);

@@ -252,6 +252,12 @@ void Topics::on_gone(const Uid& uid, NodeId to) {
   if (to != ctx_.self()) leaving_.push_back(uid);
 }
 
+std::vector<Uid> Topics::kept_places() const {
+  std::vector<Uid> uids;
+  for (const auto& [uid, parted] : parted_) uids.push_back(uid);
+  return uids;
+}
+
 void Topics::on_elsewhere(const Uid& uid, NodeId node) {
   const auto parted = parted_.find(uid);
   if (parted == parted_.end()) return;
