@@ -98,9 +98,12 @@ void Dispatcher::on(event::LoadMeasured& e) {
 void Dispatcher::on(event::WorkerFrozen& e) {
   if (!e.frozen) return hub_.supervisor.on(e);
   std::vector<event::Undelivered> unposted;
+  // A batch comes back by itself, and the calls and casts behind it must not overtake it.
+  bool follows_batch = false;
   std::erase_if(*hub_.ctx.fx, [&](Effect& one) {
+    follows_batch = follows_batch || holds_alternative<effect::PostMessages>(one);
     auto* post = get_if<effect::Post>(&one);
-    if (post == nullptr || post->serial != e.serial) return false;
+    if (post == nullptr || post->serial != e.serial || (follows_batch && !post->message.topic)) return false;
     unposted.push_back({post->serial, post->child, std::move(post->message)});
     return true;
   });
