@@ -125,7 +125,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   if (is_too_old(link.session, request.content))
     return give_up(request, refusal_by_older_node(link.session.node(), request.content.key != nullptr));
   const auto number = ++last_number_;
-  if (request.kind == ClientRequest::Kind::call && link.session.has_store() && !request.to)
+  if (request.kind == ClientRequest::Kind::call && link.session.has_store() && (!request.to || request.retry))
     this->number(request);
   auto again = request.retry || request.number ? std::make_unique<ClientRequest>(request) : nullptr;
   bool sent = false;

@@ -83,7 +83,7 @@ struct CallRequest : ChildMessage {
   std::uint32_t hops = 0;
   bool flush = false;  ///< no message: answered where the child runs, behind all that was sent before
   TargetPtr to{};
-  CallNumberPtr number{};  ///< not with `to`
+  CallNumberPtr number{};
   PROCESSHUB_FIELDS(origin, token, id, message, body, named_reply, timeout, hops, flush)
 };
 

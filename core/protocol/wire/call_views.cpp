@@ -44,7 +44,8 @@ class HeaderOptions {
  public:
   explicit HeaderOptions(const CallRequest& call) : flags_(flag_of(call.to)) {
     if (call.trace) add(*call.trace);
-    if (call.number && !call.to) add(*call.number);
+    const bool has_room = !call.to || call.to->node.size() + CallView::kNumberSize <= kMaxPlaceName;
+    if (call.number && has_room) add(*call.number);
     if (call.to) size_ += call.to->node.copy(end(), kMaxPlaceName);
   }
   std::string_view view() const { return {bytes_.data(), size_}; }
