@@ -271,7 +271,9 @@ std::optional<Violation> probe_at_rest(SimCluster& cluster) {
     for (const auto& [id, record] : node->registry()) {
       const bool runs =
           !record->instances.empty() && record->instances.front().state == InstanceState::running;
-      if (runs && !id.starts_with("probe-") && !record->spec->spec.kind->durable) ids.push_back(id);
+      // A finisher that still hangs in a handler ends as soon as that returns.
+      const bool stays = !id.starts_with("probe-") && record->spec->spec.kind->type != "finisher";
+      if (runs && stays && !record->spec->spec.kind->durable) ids.push_back(id);
       const auto serves = [](const Instance& i) { return i.role != Role::passive; };
       if (runs && record->spec->spec.kind->durable && std::ranges::any_of(record->instances, serves))
         sent.push_back(&cluster.call(node->name(), id, "book", fmt::format("@{}", ++number), kProbeTimeout));

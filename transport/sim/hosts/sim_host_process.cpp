@@ -117,7 +117,7 @@ void SimHostProcess::disturb_step() {
                                             : Duration(0);
   main_.wait(time, [this] { return has_ended(); });
   if (!rng.chance(faults.garbage)) return;
-  protocol_breaker_ = main_object_;
+  culprit_ = main_object_;
   send_garbage(connection_, rng);
 }
 
@@ -141,9 +141,15 @@ void SimHostProcess::crash(const std::string& signal, std::uint64_t culprit) {
   die("died of " + signal, culprit);
 }
 
+/// The node knows which step hangs, even if the host is killed during its last frames.
+void SimHostProcess::abort() {
+  if (main_object_ != 0) culprit_ = main_object_;
+  crash("SIGABRT", main_object_);
+}
+
 void SimHostProcess::kill() {
   remains_.from_outside = true;
-  die("died of SIGKILL", protocol_breaker_);
+  die("died of SIGKILL", culprit_);
 }
 
 void SimHostProcess::die(std::string cause, std::uint64_t culprit) {
@@ -156,7 +162,7 @@ void SimHostProcess::die(std::string cause, std::uint64_t culprit) {
 
 SimHostProcess::Remains SimHostProcess::end(std::chrono::milliseconds patience) {
   if (patience.count() > 0) SimThread::current().wait(patience, [this] { return has_ended(); });
-  die("was killed", protocol_breaker_);
+  die("was killed", culprit_);
   main_.finish();
   return remains_;
 }

@@ -60,7 +60,7 @@ class SimHostProcess final : public runtime::HostProcess, private runtime::HostP
   void close_socket() override { to_host_.close(); }
   bool has_ended() const override { return to_node_.is_closed(); }
   bool has_crashed() const override { return remains_.progress.blamed != 0; }
-  void abort() override { crash("SIGABRT", main_object_); }
+  void abort() override;
   Remains end(std::chrono::milliseconds patience) override;
 
  private:
@@ -106,7 +106,7 @@ class SimHostProcess final : public runtime::HostProcess, private runtime::HostP
   Remains remains_{};
   std::uint64_t serial_ = 0;
   std::uint64_t main_object_ = 0;                              ///< whose code the main thread runs; 0: none
-  std::uint64_t protocol_breaker_ = 0;                         ///< the object that has sent garbage; 0: none
+  std::uint64_t culprit_ = 0;                                  ///< has sent garbage, or hangs; 0: none
   std::map<std::uint64_t, std::function<void()>> blocking_{};  ///< work that has not run, by number
   std::uint64_t last_blocking_ = 0;
 };
