@@ -94,8 +94,6 @@ struct OrderFlow {
     const auto held = co_await reserved;
     if (!held) co_return held.error();
     const auto price = co_await quoted;
-    if (knows_screening && steps.version() >= 2)
-      co_await steps.run("screen", [&] { provider.screened.insert(steps.id()); });
     const auto receipt = co_await sell(steps, *price);
     const Book book{steps.id(), *price};
     const Release release{steps.id()};
@@ -109,6 +107,9 @@ struct OrderFlow {
   Flow<Result<Receipt>> sell(Steps& steps, std::int64_t cents) const {
     const auto approved = co_await steps.receive<Approve>("approval", std::chrono::seconds(4));
     if (!approved) co_return Error::of("not_approved", approved.error().message);
+    // After the long wait, so that a rollback often comes before this step is in the journal.
+    if (knows_screening && steps.version() >= 2)
+      co_await steps.run("screen", [&] { provider.screened.insert(steps.id()); });
     const auto paid = co_await steps.run(
         "charge", [&](std::string_view key) { return provider.charge(key, steps.id(), cents); });
     if (!paid) co_return paid.error();

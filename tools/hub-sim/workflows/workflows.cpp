@@ -38,13 +38,17 @@ class Shop {
         faults_(cluster(), rng_.fork(), nodes_) {}
 
   SwarmResult run(std::uint64_t seed) {
+    // Orders get the new version only while all nodes have it, which an upgrade reaches late.
+    const bool is_rollback = seed % 3 == 0;
+    upgraded_ = is_rollback ? 1 : 0;
     for (auto& boot : faults_.draw_boot()) {
       life_.run_to(boot.at);
       act(std::move(boot.words));
     }
     cluster().add_client(kCustomer, faults_.seeds());
     for (const auto end = life_.now() + active_; life_.now() < end && life_.unbroken();) {
-      upgraded_ = 1.5 * (1 - std::chrono::duration<double>(end - life_.now()) / active_) - 0.25;
+      const auto left = std::chrono::duration<double>(end - life_.now()) / active_;
+      upgraded_ = is_rollback ? 0.3 : 1.5 * (1 - left) - 0.25;
       work();
       disturb();
     }
