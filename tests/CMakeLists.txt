@@ -178,8 +178,8 @@ endforeach()
 
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
 # the library, which then has nothing to add. Only `tools/dev mutation` builds it, and not under sanitizers, where it
-# would only be slower.
-if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|Dev|None)$")
+# would only be slower. The functions of an optimised library cannot be replaced in this way.
+if(NOT PROCESSHUB_SANITIZE AND NOT PROCESSHUB_RELEASE_LIBRARY AND CMAKE_BUILD_TYPE MATCHES "^(Dev|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
        "${PROJECT_SOURCE_DIR}/core/workflow/*.cpp"

@@ -10,6 +10,7 @@
 #include <sstream>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/check.hpp"
@@ -208,6 +209,17 @@ void check_clean(const Finding& finding) {
   CHECK_MESSAGE(finding.kind == Finding::nothing, finding.step << ": " << finding.what);
 }
 
+/// Or the finding is a fault of this build, and says nothing about the mutant.
+void check_clean_without(const Mutant& mutant, const Finding& finding) {
+  constexpr std::string_view kSeed = "seed ";
+  check_clean(search_in_child([&] {
+    if (mutant.scenario != nullptr) return play_scenario(mutant.scenario);
+    if (!finding.step.starts_with(kSeed)) return play_plans();
+    announce_step(finding.step);
+    return mutant.play(std::stoull(finding.step.substr(kSeed.size())));
+  }));
+}
+
 void find_all(Play play, std::size_t part = 0, std::size_t parts = 1) {
   for (std::size_t i = part; i < kMutants.size(); i += parts) {
     const auto& mutant = kMutants[i];
@@ -216,8 +228,7 @@ void find_all(Play play, std::size_t part = 0, std::size_t parts = 1) {
     print(mutant, finding);
     const bool found = finding.kind == Finding::violation || finding.kind == Finding::assertion;
     CHECK_MESSAGE(found, std::string(mutant.name) << " is found by no checker and no assertion");
-    if (mutant.scenario != nullptr)
-      check_clean(search_in_child([&] { return play_scenario(mutant.scenario); }));
+    check_clean_without(mutant, finding);
   }
 }
 
