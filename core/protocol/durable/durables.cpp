@@ -85,7 +85,7 @@ void Durables::judge_reach() {
 
 Time Durables::next_deadline() const {
   if (!on()) return kNever;
-  if (fenced_upto_.value_or(kNoNumber) != kNoNumber || !proxied_edits_.to_check.empty()) return ctx_.now;
+  if (fenced_upto_.value_or(kNoNumber) != kNoNumber || !for_others_.edits_to_check.empty()) return ctx_.now;
   auto next = next_.look;
   if (asked_at_ != kNever && reach_ != StoreReach::lost)
     next = std::min(next, is_silent() ? asked_at_ + ctx_.config.store_wait : asked_at_ + kPatience);
@@ -130,7 +130,7 @@ void Durables::on_removing(const Child& child, Removal cause) {
 
 /// The node that has removed the child may have ended before the store knew of it.
 void Durables::erase_for_remover(store::Erase request) {
-  if (!is_erasing(request.uid)) proxied_erasures_.on_asked(request.uid);
+  if (!is_erasing(request.uid)) for_others_.erasures.on_asked(request.uid);
   vacancies_.add(request.id);
   erase(std::move(request));
 }
@@ -161,9 +161,9 @@ void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
 
 void Durables::on_going(const Child& child) {
   if (!on() || !child.durable() || child.is_entity()) return;
-  proxied_edits_.stored.erase(child.uid);
+  for_others_.stored_edits.erase(child.uid);
   vacancies_.add(child.spec->spec.id);
-  if (!is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
+  if (!is_erasing(child.uid)) for_others_.awaited.add(child.spec, ctx_.now);
 }
 
 void Durables::store_edit(const Child& child, Time asked_at) {
@@ -222,19 +222,19 @@ void Durables::store_edits_of(NodeId member, const SpecDelta& delta) {
 
 void Durables::store_edit_for_writer(const Child& child, Time asked_at) {
   const std::pair edit(child.value->noted.version, child.value->noted.writer);
-  if (std::exchange(proxied_edits_.stored[child.uid], edit) != edit) store_edit(child, asked_at);
+  if (std::exchange(for_others_.stored_edits[child.uid], edit) != edit) store_edit(child, asked_at);
 }
 
 /// An edit may also come with a pull, or before this node owns the child.
 void Durables::on_child_changed(const Child& child) {
   if (on() && child.spec && child.value->noted.metadata && child.durable() &&
       lacks_store(child.value->noted.writer))
-    proxied_edits_.to_check.insert(child.uid);
+    for_others_.edits_to_check.insert(child.uid);
 }
 
 /// Their age is unknown, so they yield to a later version in the store.
 void Durables::store_missed_edits() {
-  for (const auto& uid : std::exchange(proxied_edits_.to_check, {}))
+  for (const auto& uid : std::exchange(for_others_.edits_to_check, {}))
     if (const auto* child = find_owned(uid); child != nullptr && lacks_store(child->value->noted.writer))
       store_edit_for_writer(*child, Time::min());
 }
@@ -260,7 +260,7 @@ void Durables::on(const store::Claim& claim, const store::Claim::Answer& answer)
 
 void Durables::on(const store::Erase& erase, const store::Status& answer) {
   if (erase.only_if_unsaved) return on_withdrawn(erase.uid, answer.outcome);
-  proxied_erasures_.on_answered(erase.uid, ctx_.now);
+  for_others_.erasures.on_answered(erase.uid, ctx_.now);
   if (unanswered_.erasures.erase(erase.uid) != 0) events_.on_erase_answered(erase.uid);
 }
 
@@ -305,7 +305,7 @@ void Durables::on(const store::Look& /*look*/, const store::Look::Answer& news) 
   }
   if (news.totals) events_.on_store_counted(*news.totals);
   take(news);
-  for (const auto& record : awaited_.take_overdue(ctx_.now))
+  for (const auto& record : for_others_.awaited.take_overdue(ctx_.now))
     erase_for_remover({record->uid, record->spec.id, stored_spec(*record)});
   since_ = std::max(since_, news.upto);
   if (!news.more && !read_) note_read(news.totals.value_or(store::Totals{}));
@@ -313,7 +313,7 @@ void Durables::on(const store::Look& /*look*/, const store::Look::Answer& news) 
   to_save_again_ = supervisor_.save_again(to_save_again_);
   next_.look = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
   if (!news.more) polled_at_ = asked_at;
-  if (!news.more) proxied_erasures_.on_polled(asked_at);
+  if (!news.more) for_others_.erasures.on_polled(asked_at);
   if (!news.more) events_.on_looked_for(vacancies_.close());
   if (news.more || to_save_again_ != kNoNumber) look();
 }
@@ -344,9 +344,9 @@ void Durables::take(const store::Look::Answer& news) {
         events_.on_erased_elsewhere(row.id);
         registry_.remove_spec(row.uid);
       }
-      awaited_.on_erased(row.uid);
+      for_others_.awaited.on_erased(row.uid);
       // A child that no node has claimed, such as the loser of two starts, has stored nothing.
-      if (proxied_erasures_.take(row.uid) && row.generation.node)
+      if (for_others_.erasures.take(row.uid) && row.generation.node)
         ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::removed_elsewhere), row.id);
       const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row);
       if (record &&

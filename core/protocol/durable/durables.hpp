@@ -69,7 +69,9 @@ class Durables {
   /// Of an id that the registry does not have. True: it may live all the same, and the store is asked.
   bool look_for(const std::string& id);
   /// Of such an id, too. True: its child was removed, and the store may still have it.
-  bool may_have(const std::string& id) { return knows_all() && (look_for(id) || awaited_.has(id)); }
+  bool may_have(const std::string& id) {
+    return knows_all() && (look_for(id) || for_others_.awaited.has(id));
+  }
   /// The registry has every durable child that the store had at this time. If not, the store is polled. In a
   /// store outage, the members' registries count instead, if no member is missing.
   bool has_polled_since(Time time);
@@ -204,14 +206,14 @@ class Durables {
     std::multimap<Uid, Time> edits{};  ///< and when each was sent
   };
   UnansweredWrites unanswered_{};
-  AwaitedErasures awaited_{};
-  ProxiedErasures proxied_erasures_{};
-  /// Changes of metadata by members without a store.
-  struct ProxiedEdits {
-    std::set<Uid> to_check{};
-    std::map<Uid, std::pair<std::uint64_t, NodeId>> stored{};  ///< the last version and its writer
+  /// What this node writes for members that have ended, or have no store.
+  struct ForOthers {
+    AwaitedErasures awaited{};
+    ProxiedErasures erasures{};
+    std::set<Uid> edits_to_check{};
+    std::map<Uid, std::pair<std::uint64_t, NodeId>> stored_edits{};  ///< the last version and its writer
   };
-  ProxiedEdits proxied_edits_{};
+  ForOthers for_others_{};
   Vacancies vacancies_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
   std::map<Uid, Generation> displaced_by_{};
