@@ -1,7 +1,7 @@
 #include "core/worker/figures/message_figures.hpp"
 
 #include "core/api/error_text.hpp"
-#include "core/base/text/strings.hpp"
+#include "core/api/sending.hpp"
 
 namespace processhub::runtime {
 
