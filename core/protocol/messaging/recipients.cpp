@@ -11,7 +11,7 @@ const Entry* Recipients::active(const Child& child) const {
 
 const Entry* Recipients::named(const Target& to, const Child& child) const {
   if (to.which == To::Which::node)
-    return child.latest([&](const Entry& e) { return answers(e) && e.node.name() == to.node; });
+    return child.latest([&](const Entry& e) { return answers(e) && to.names(e.node.name()); });
   const auto* own = child.entry_of(ctx_.self());
   return own != nullptr && answers(*own) ? own : nullptr;
 }

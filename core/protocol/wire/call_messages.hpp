@@ -44,6 +44,8 @@ using CallNumberPtr = BoxedPtr<CallNumber>;
 struct Target {
   To::Which which = To::Which::active;
   std::string node{};  ///< its name, for To::Which::node
+  /// A long name may have been abbreviated on the wire.
+  bool names(std::string_view name) const;
   friend bool operator==(const Target&, const Target&) = default;
 };
 

@@ -3,6 +3,8 @@
 #include <array>
 #include <memory>
 
+#include "core/base/hash.hpp"
+#include "core/base/hex.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "core/protocol/wire/note_text.hpp"
 #include "processhub/message.hpp"
@@ -15,6 +17,7 @@ namespace {
 
 constexpr std::size_t kMaxOriginName = 255;
 constexpr std::size_t kMaxPlaceName = 200;  // within the header, whose length is one byte
+constexpr std::size_t kAbbreviatedName = kMaxPlaceName - CallView::kNumberSize;
 constexpr unsigned kAgain = 1;
 constexpr unsigned kOfALife = 2;
 constexpr unsigned kStrict = 4;
@@ -39,14 +42,25 @@ unsigned flag_of(const TargetPtr& to) {
   return to->which == To::Which::node ? CallView::kToNode : CallView::kToAll;
 }
 
+/// For a node name that does not fit into a header: its beginning, and the hash of the whole name.
+std::string abbreviated(std::string_view name) {
+  std::array<char, sizeof(std::uint64_t)> hash{};
+  store_le(hash.data(), hash64(name));
+  std::string out(name.substr(0, kAbbreviatedName - 2 * hash.size()));
+  append_hex(out, hash);
+  return out;
+}
+
 /// The end of a call's header.
 class HeaderOptions {
  public:
   explicit HeaderOptions(const CallRequest& call) : flags_(flag_of(call.to)) {
     if (call.trace) add(*call.trace);
-    const bool has_room = !call.to || call.to->node.size() + CallView::kNumberSize <= kMaxPlaceName;
-    if (call.number && has_room) add(*call.number);
-    if (call.to) size_ += call.to->node.copy(end(), kMaxPlaceName);
+    if (call.number) add(*call.number);
+    if (!call.to) return;
+    const auto& name = call.to->node;
+    const auto room = call.number ? kAbbreviatedName : kMaxPlaceName;
+    size_ += name.size() <= room ? name.copy(end(), room) : abbreviated(name).copy(end(), room);
   }
   std::string_view view() const { return {bytes_.data(), size_}; }
   unsigned flags() const { return flags_; }
@@ -179,6 +193,10 @@ TargetPtr CallView::target() const {
         Target{To::Which::node, std::string(options.substr(known_options()))});
   if (!has(kToAny | kToAll)) return nullptr;
   return std::make_shared<const Target>(Target{has(kToAny) ? To::Which::any : To::Which::all, {}});
+}
+
+bool Target::names(std::string_view name) const {
+  return name == node || (name.size() > kAbbreviatedName && abbreviated(name) == node);
 }
 
 Bytes place_bytes(NodeId node) { return node.name().size() <= kMaxPlaceName ? node_bytes(node) : Bytes(); }

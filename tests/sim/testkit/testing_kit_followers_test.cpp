@@ -23,13 +23,16 @@ struct Book {
 struct Look {
   PROCESSHUB_FIELDS()
 };
+struct Identify {
+  PROCESSHUB_FIELDS()
+};
 struct Tell {
   PROCESSHUB_FIELDS()
 };
 
 struct Account : ph::Worker {
   static void handlers(ph::Handlers<Account>& h) {
-    h.on<&Account::book>().on<&Account::look>().on<&Account::tell>();
+    h.on<&Account::book>().on<&Account::look>().on<&Account::tell>().on<&Account::identify>();
   }
   void on_start(ph::StartReason why) override {
     began = why;
@@ -39,6 +42,7 @@ struct Account : ph::Worker {
   Book book(const Book& m) { return total = {total.cents + m.cents, m.note}; }
   Book look(const Look&) const { return total; }
   void tell(const Tell&) { ctx().publish("interest", Book{1}, {.reliable = true}); }
+  std::string identify(const Identify& /*message*/) { return ctx().call_id(); }
   Book total;
   ph::StartReason began = ph::StartReason::first;
 };
@@ -165,6 +169,25 @@ TEST_CASE("followers: a child that ran before its cluster had replicas gets some
   cluster.run_for(1s);
   for (const auto* name : {"x", "y", "z"})
     CHECK(cluster.call<Book>(name, "ada", Look{}, {.to = ph::To::any}).value().cents == 1);
+}
+
+TEST_CASE("a call to a chosen node keeps the id that deduplicates it, however long the node's name is") {
+  for (const std::size_t size : {175, 176, 200, 201, 255}) {
+    CAPTURE(size);
+    const std::string home(size, 'n');
+    const auto twin = home.substr(1) + 'm';
+    ph::testing::Cluster cluster(World::options(false));
+    cluster.add_nodes({"a", home, twin});
+    REQUIRE(cluster.settle());
+    REQUIRE(cluster.ensure("a", {{.id = "ada", .type = "account", .durable = true}}).value());
+    REQUIRE(cluster.migrate("a", "ada", home));
+    cluster.add_client("client");
+    CHECK(cluster.call<Book>("client", "ada", Look{}, {.to = ph::To::node(twin)}).error().code ==
+          ph::ErrorCode::no_such_child);
+    const ph::CallOptions options{.retry = true, .to = ph::To::node(home)};
+    for (const auto* caller : {"a", "client"})
+      CHECK_FALSE(cluster.call<std::string>(caller, "ada", Identify{}, options).value().empty());
+  }
 }
 
 }  // namespace testing_kit_followers_test
