@@ -44,18 +44,19 @@ CallMemory::Seen CallMemory::look_up(const protocol::CallNumber& call) const {
   return call.number <= forgotten_ ? Seen::too_old : Seen::never;
 }
 
-bool CallMemory::reopen(const protocol::CallNumber& call) {
+bool CallMemory::reopen(const protocol::CallNumber& call, bool even_if_ended) {
   const auto caller = callers_.find(call.caller);
   if (caller == callers_.end()) return false;
   const auto known = caller->second.calls.find(call.number);
   if (known == caller->second.calls.end() || known->second.state != Seen::lost) return false;
+  if (known->second.code == ErrorCode::unknown && !even_if_ended) return false;
   known->second.state = Seen::open;
   return true;
 }
 
 void CallMemory::drop_answer(Call& call) {
   bytes_ -= call.body.size();
-  call = {.state = Seen::lost};
+  call = {.state = Seen::lost, .code = ErrorCode::unknown};
 }
 
 void CallMemory::drop_oldest_answer() {

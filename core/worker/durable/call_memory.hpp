@@ -39,8 +39,9 @@ class CallMemory {
   Seen deduplicate(const protocol::CallNumber& call, Time deadline = {});
   /// What deduplicate() would return.
   Seen look_up(const protocol::CallNumber& call) const;
-  /// Begins a lost call again. False: it is not lost, or its caller no longer waits.
-  bool reopen(const protocol::CallNumber& call);
+  /// Begins a lost call again. False: it is not lost, its caller no longer waits, or its handler has ended
+  /// and only the answer was dropped. `even_if_ended`: the handler deduplicates by itself.
+  bool reopen(const protocol::CallNumber& call, bool even_if_ended = false);
   /// Drops the larger answers whose callers have stopped waiting, so that they are not written with each
   /// save.
   void expire(Time now);
@@ -60,7 +61,7 @@ class CallMemory {
  private:
   struct Call {
     Seen state = Seen::open;
-    ErrorCode code = ErrorCode{};
+    ErrorCode code = ErrorCode{};  ///< `unknown` in a lost call: its answer was dropped
     Bytes body{};
     Time deadline{};
   };

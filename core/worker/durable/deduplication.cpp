@@ -82,7 +82,8 @@ std::optional<Result<Bytes>> Deduplication::enter(HandlerRun& run) {
   const auto* call = callers_number(run);
   if (call == nullptr) return std::nullopt;
   const auto state = memory.deduplicate(*call, message.until);
-  if (state != CallMemory::Seen::never && !(may_run_again(*call, run.handler) && memory.reopen(*call)))
+  if (state != CallMemory::Seen::never &&
+      !(may_run_again(*call, run.handler) && memory.reopen(*call, run.handler->of_workflow)))
     return answer_to_retry(*call, state);
   run.call = message.number;
   run.is_repeat = state != CallMemory::Seen::never;

@@ -92,4 +92,20 @@ TEST_CASE("call memory: a large answer goes when its caller has stopped waiting,
   CHECK(runtime::encode_record(stored(calls)).size() < 100);
 }
 
+TEST_CASE("a call whose answer was dropped does not begin again, unlike one that was lost half done") {
+  using std::chrono::seconds;
+  CallMemory calls;
+  const CallNumber ended{7, 100, 100};
+  const CallNumber half_done{7, 101, 100};
+  calls.deduplicate(ended, seconds(5));
+  calls.deduplicate(half_done, seconds(5));
+  calls.answer(ended, Bytes(100'000, 'x'));
+  calls.expire(seconds(10));
+  CHECK_FALSE(calls.reopen(ended));
+  CallMemory next;
+  next.load(stored(calls));
+  CHECK_FALSE(next.reopen(ended));
+  CHECK(next.reopen(half_done));
+}
+
 }  // namespace call_memory_test
