@@ -113,7 +113,10 @@ std::vector<protocol::PostedMessage> DurableLife::undo() {
   again.reserve(unsaved.size());
   for (auto& one : unsaved) {
     if (one.reply) one.reply->abandon();
-    if (auto& number = one.message.number) number = protocol::left_behind(*number);
+    auto& number = one.message.number;
+    if (number) number = protocol::left_behind(*number);
+    // Without a number it would count as not begun, and so would a later publication that has thrown.
+    if (!number && one.message.topic) number = protocol::left_behind({.of_a_life = true});
     again.push_back(std::move(one.message));
   }
   return again;
