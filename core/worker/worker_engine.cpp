@@ -166,6 +166,9 @@ void WorkerEngine::resume(const protocol::effect::ResumeWorker& resume) {
   if (found == nullptr || (*found)->state != CellState::frozen) return;
   (*found)->set_generation(resume.generation);
   (*found)->begun.only_prepared = false;
+  // Another instance may be the active one by now, so timers that fell due meanwhile wait for the new role.
+  if (auto* activity = (*found)->activity(); activity != nullptr && (*found)->changes_waiting != 0)
+    activity->inbox.append(activity->inbox.take_overtaking());
   queue(shard, *found);
 }
 
