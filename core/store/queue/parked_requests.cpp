@@ -80,10 +80,12 @@ void ParkedRequests::park_locked(Asked asked, std::string why, Time now) {
   locked_.emplace(at, line);
 }
 
-/// Probes take at most a fifth of the store's time.
+/// Probes take at most a fifth of the store's time. The pause is limited, because `took` includes any time
+/// for which this process was paused.
 void ParkedRequests::park_refused(Asked asked, std::string why, Time now, Duration took) {
+  constexpr Duration kLongestPause = 20s;
   if (refused_.empty() || asked.ticket.is_probe)
-    next_probe_ = now + std::max(pause_of(asked.ticket, now), 4 * took);
+    next_probe_ = now + std::clamp(4 * took, pause_of(asked.ticket, now), kLongestPause);
   refused_.insert(open(std::move(asked), std::move(why), now));
 }
 
