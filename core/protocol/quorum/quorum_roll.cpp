@@ -199,7 +199,7 @@ void Quorum::on_decided(const SeatChange& change) {
 void Quorum::leave() {
   if (!asked_for() || !plan_.by_vote || (storage_.on() && !retirement_stored_)) return;
   const auto last = vote_.retire();
-  if (roll_.formed() && !roll_.holder(ctx_.self().name()))
+  if (roll_.formed() && !roll_.has(ctx_.self()))
     for (const auto& [node, peer] : peers_)
       links_.send(node, Lane::control, RollNews{roll_, held(), roll_is_stored_, true});
   if (!roll_.note_left(last)) return;
