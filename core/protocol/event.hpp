@@ -249,6 +249,7 @@ struct WorkerDown {
   bool made_no_progress = false;         ///< an entity has ended itself or crashed before it handled anything
   bool has_thrown = false;               ///< crashed: in a handler or callback, not because of its stop
   bool has_erased_state = false;         ///< an entity has ended for good, and the store had a state of it
+  bool is_unconfirmed = false;           ///< that erasure is still on its way to the store
   bool was_told_to_stop = false;         ///< that entity, by kStopEntity
   bool is_released = false;              ///< its last save has freed the entity's row
   std::uint64_t revision = 0;  ///< of a durable worker with a state: the last that the store has confirmed

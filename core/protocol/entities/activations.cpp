@@ -174,11 +174,14 @@ void Activations::list(std::vector<Concern>& out) const {
 
 // -- workers
 
-void Activations::note_erasure(const std::string& id, bool was_told_to_stop) {
-  const auto cause = was_told_to_stop                                          ? Removal::entity_stopped
+void Activations::note_erasure(const std::string& id, const event::WorkerDown& down) {
+  const auto cause = down.was_told_to_stop                                     ? Removal::entity_stopped
                      : placement_.facts().partitions().types().is_workflow(id) ? Removal::keep_passed
                                                                                : Removal::entity_ended;
-  ctx_.note(LogPart::children, LogLevel::info, erasure_text(cause), id);
+  ctx_.note(
+      LogPart::children, LogLevel::info,
+      std::string(erasure_text(cause)) + (down.is_unconfirmed ? " (not yet confirmed by the store)" : ""),
+      id);
 }
 
 void Activations::on_activating(effect::StartWorker& start) const {
@@ -247,7 +250,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   } else if (is_displaced && !was_up && down.outcome != store::Outcome::overloaded) {
     back_off(id, {});
   }
-  if (down.has_erased_state) note_erasure(id, down.was_told_to_stop);
+  if (down.has_erased_state) note_erasure(id, down);
   if (down.made_no_progress)
     note_no_progress(id);
   else

@@ -87,7 +87,7 @@ class Activations {
     Time last{};
   };
 
-  void note_erasure(const std::string& id, bool was_told_to_stop);
+  void note_erasure(const std::string& id, const event::WorkerDown& down);
   void note_no_progress(const std::string& id);
   bool may_activate(const Type& type) const;
   void back_off(const std::string& id, std::string failure);

@@ -157,7 +157,9 @@ void DurableTurn::discard_output() {
 
 void DurableTurn::describe_end(protocol::event::WorkerDown& down) const {
   describe_crash(down);
-  down.has_erased_state = had_stored_state_ && saves.is_entity() && saves.is_saved();
+  down.has_erased_state =
+      had_stored_state_ && saves.is_entity() && !saves.has_changes() && saves.refusal() == nullptr;
+  down.is_unconfirmed = saves.is_under_way();
   down.is_released = saves.has_released() && is_inbox_idle();
   down.was_told_to_stop = was_told_to_stop;
   // The row of an entity without a state may be purged.
