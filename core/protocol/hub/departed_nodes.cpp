@@ -25,6 +25,7 @@ void LastWords::on(NodeId from, const Leaving& m) {
   if (m.node != from || has_rows(from, m.table_version) || mutated(Mutation::forgets_last_words))
     return membership_.on(from, m);
   awaited_[from] = {m.table_version, ctx_.now + kLastRows};
+  registry_sync_.pull(from, false);  // no later publication would show that they were lost
 }
 
 /// A leave can be known here before the leaving node's last rows and its voter configuration have arrived.

@@ -20,8 +20,8 @@ namespace processhub::protocol {
 /// lost.
 class LastWords {
  public:
-  LastWords(Context& context, const Registry& registry, Membership& membership)
-      : ctx_(context), registry_(registry), membership_(membership) {}
+  LastWords(Context& context, const Registry& registry, RegistrySync& registry_sync, Membership& membership)
+      : ctx_(context), registry_(registry), registry_sync_(registry_sync), membership_(membership) {}
 
   void on(NodeId from, const Leaving& m);
   void on(NodeId from, const MemberNews& m);
@@ -38,6 +38,7 @@ class LastWords {
 
   Context& ctx_;
   const Registry& registry_;
+  RegistrySync& registry_sync_;
   Membership& membership_;
   std::map<NodeId, Awaited> awaited_{};
 };

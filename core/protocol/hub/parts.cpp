@@ -61,7 +61,7 @@ Parts::Own::Own(Parts& hub, MaintenanceEvents& events)
       redistribution(hub.ctx, commands),
       departure(hub.ctx, hub.links, hub.membership, hub.registry_sync, hub.supervisor, hub.quorum,
                 hub.placement, hub.requests, hub.calls, hub.topics, commands),
-      last_words(hub.ctx, hub.registry, hub.membership),
+      last_words(hub.ctx, hub.registry, hub.registry_sync, hub.membership),
       stall_guard(hub.ctx, hub.registry, hub.membership, hub.hearing, hub.registry_sync, hub.supervisor,
                   hub.quorum, hub.placement, departure),
       maintenance(hub.ctx, hub.membership, hub.supervisor, hub.placement, hub.statics, settlement, departure,
