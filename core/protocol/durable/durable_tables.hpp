@@ -32,6 +32,8 @@ class AwaitedErasures {
     under_way_ = true;
   }
   bool has(std::string_view id) const { return ids_.contains(id); }
+  bool contains(const Uid& uid) const { return specs_.contains(uid); }
+  bool empty() const { return specs_.empty(); }
   /// After each look: those that this node erases itself. While erasures come, the others likely follow.
   std::vector<SpecPtr> take_overdue(Time now) {
     const auto patience = std::exchange(under_way_, false) ? kWhileOthersCome : kPatience;

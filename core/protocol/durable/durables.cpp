@@ -63,6 +63,7 @@ void Durables::tick() {
   if (!on()) return;
   if (ctx_.now >= next_.look) look();
   store_missed_edits();
+  erase_without_worker();
   judge_reach();
   fence_reads();
   stopped_.expire(ctx_.now);
@@ -85,7 +86,9 @@ void Durables::judge_reach() {
 
 Time Durables::next_deadline() const {
   if (!on()) return kNever;
-  if (fenced_upto_.value_or(kNoNumber) != kNoNumber || !for_others_.edits_to_check.empty()) return ctx_.now;
+  if (fenced_upto_.value_or(kNoNumber) != kNoNumber || !for_others_.edits_to_check.empty() ||
+      !for_others_.without_worker.empty())
+    return ctx_.now;
   auto next = next_.look;
   if (asked_at_ != kNever && reach_ != StoreReach::lost)
     next = std::min(next, is_silent() ? asked_at_ + ctx_.config.store_wait : asked_at_ + kPatience);
@@ -163,7 +166,19 @@ void Durables::on_going(const Child& child) {
   if (!on() || !child.durable() || child.is_entity()) return;
   for_others_.stored_edits.erase(child.uid);
   vacancies_.add(child.spec->spec.id);
-  if (!is_erasing(child.uid)) for_others_.awaited.add(child.spec, ctx_.now);
+  if (is_erasing(child.uid)) return;
+  for_others_.awaited.add(child.spec, ctx_.now);
+  const auto* local = supervisor_.find(child.uid);
+  if (find_owned(child.uid) != nullptr && (local == nullptr || !local->saves()))
+    for_others_.without_worker.push_back(child.spec);
+}
+
+/// As erases_first does for a child that runs, because the remover may have no store. This waits for the end
+/// of the turn, which may bring the tombstone, or the stop of the child's static section.
+void Durables::erase_without_worker() {
+  for (const auto& record : std::exchange(for_others_.without_worker, {}))
+    if (for_others_.awaited.contains(record->uid))
+      erase({record->uid, record->spec.id, stored_spec(*record)});
 }
 
 void Durables::store_edit(const Child& child, Time asked_at) {
@@ -205,12 +220,6 @@ const Child* Durables::find_owned(const Uid& uid) const {
   const auto* child = registry_.find(uid);
   if (child == nullptr || !child->spec || child->owners().empty()) return nullptr;
   return child->owners()[0] == ctx_.self() ? child : nullptr;
-}
-
-void Durables::store_removals_of(NodeId member, const SpecDelta& delta) {
-  if (!on() || delta.removed.empty() || !lacks_store(member)) return;
-  for (const auto& uid : delta.removed)
-    if (const auto* child = find_owned(uid)) on_removing(*child, Removal::removed_elsewhere);
 }
 
 void Durables::store_edits_of(NodeId member, const SpecDelta& delta) {

@@ -64,6 +64,7 @@ class Durables {
         events_(events) {}
 
   bool on() const { return !ctx_.identity.store.empty(); }
+  bool lacks_store(NodeId member) const;
   /// All that the store had before this node came is known.
   bool knows_all() const { return read_ || !on(); }
   /// Of an id that the registry does not have. True: it may live all the same, and the store is asked.
@@ -108,9 +109,10 @@ class Durables {
   bool is_erasing(const Uid& uid) const {
     return !unanswered_.erasures.empty() && unanswered_.erasures.contains(uid);
   }
-  /// A member without a store cannot write its removals and edits, so each child's first owner does. The
-  /// first function is called before the registry applies the publication, the second after it.
-  void store_removals_of(NodeId member, const SpecDelta& delta);
+  /// Some removed child may still be in the store.
+  bool awaits_erasures() const { return !unanswered_.erasures.empty() || !for_others_.awaited.empty(); }
+  /// A member without a store cannot write its edits, so each child's first owner does. It is called after
+  /// the registry has applied the publication.
   void store_edits_of(NodeId member, const SpecDelta& delta);
   /// The store let its worker here not go on.
   void on_displaced(const LocalChild& child, const event::WorkerDown& down);
@@ -137,7 +139,6 @@ class Durables {
   static constexpr Duration kSlow = std::chrono::seconds(1);
 
   bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
-  bool lacks_store(NodeId member) const;
   const Child* find_owned(const Uid& uid) const;
   void judge_reach();
   void fence_reads();
@@ -155,6 +156,7 @@ class Durables {
   void store_edit(const Child& child, Time asked_at);
   void store_edit_for_writer(const Child& child, Time asked_at);
   void store_missed_edits();
+  void erase_without_worker();
 
   Context& ctx_;
   Registry& registry_;
@@ -210,6 +212,7 @@ class Durables {
   struct ForOthers {
     AwaitedErasures awaited{};
     ProxiedErasures erasures{};
+    std::vector<SpecPtr> without_worker{};  ///< removed children that this node owns and does not run
     std::set<Uid> edits_to_check{};
     std::map<Uid, std::pair<std::uint64_t, NodeId>> stored_edits{};  ///< the last version and its writer
   };

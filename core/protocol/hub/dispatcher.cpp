@@ -154,7 +154,6 @@ void Dispatcher::on(event::AdminAnswered& e) {
 
 void Dispatcher::on(NodeId from, SpecDelta& m) {
   for (auto& mark : m.crashes) hub_.quarantine.merge(std::move(mark), from);
-  hub_.durables.store_removals_of(from, m);
   hub_.registry_sync.on(from, m);
   hub_.durables.store_edits_of(from, m);
   hub_.quarantine.apply();

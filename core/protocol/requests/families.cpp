@@ -60,9 +60,11 @@ void Families::on_removed(const std::vector<std::string>& ids) {
   }
 }
 
-/// One node says it for all: the first owner; whoever knows, if there is none.
+/// The first owner decides for all. Any node does if there is none, or if it cannot look for the parent in
+/// the store.
 bool Families::is_ours(const Child& child) const {
-  return child.owners().empty() || child.owners()[0] == ctx_.self();
+  return child.owners().empty() || child.owners()[0] == ctx_.self() ||
+         (durables_.on() && durables_.lacks_store(child.owners()[0]));
 }
 
 /// False: all that are left live on.
