@@ -144,7 +144,7 @@ void ChildWiring::on_finished(const LocalChild& child) {
   const std::string id = known->spec->spec.id;
   hub_.durables.stopped().add(id, hub_.ctx.now);
   hub_.durables.stopped().add_child(child.uid, hub_.ctx.now);
-  if (!hub_.registry.parents().contains(id)) return remove_child(*known, Removal::finished);
+  if (!hub_.requests.has_family(id)) return remove_child(*known, Removal::finished);
   hub_.supervisor.await_removal(*hub_.supervisor.find(child.uid));
   hub_.requests.end_family(id);
 }

@@ -102,7 +102,9 @@ class ChildWiring final : public ChildEvents {
     hub_.durables.judge_rivals(winner, loser);
   }
   bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
-  bool awaits_erasure(LocalChild& child) override { return hub_.durables.erases_first(child); }
+  bool delays_stop(LocalChild& child) override {
+    return hub_.durables.erases_first(child) || hub_.requests.holds_back(child.spec->spec.id);
+  }
   bool stops_dependents_of(const std::string& parent) const override {
     return hub_.requests.stops_dependents_of(parent);
   }

@@ -38,8 +38,8 @@ class PlacementEvents {
   virtual void on_durable_rivals(const Child& winner, const Child& loser) = 0;
   /// Of a durable child: it runs on a node that lives, and that this one cannot see.
   virtual bool runs_out_of_sight(const Child& child) const = 0;
-  /// It is removed, but its worker stops only when the store has erased it.
-  virtual bool awaits_erasure(LocalChild& child) = 0;
+  /// It is removed, but its worker stops only when the store has erased it, and its children have stopped.
+  virtual bool delays_stop(LocalChild& child) = 0;
   /// After its crash. Its next worker on another node would find those children, and take them for alive.
   virtual bool stops_dependents_of(const std::string& parent) const = 0;
   /// It could not start here, and who asked for it is gone.

@@ -58,9 +58,12 @@ void Placement::on(NodeId from, const Reserve& r) {
   }
   for (const auto& item : r.items) {
     auto* child = registry_.find(item.uid);
+    // The stop of a child does not wait for a node that has become its owner since.
+    const bool is_removed = (child == nullptr || !child->spec) && registry_.seen().contains(item.uid);
     // Either it was removed before a restart, or this node receives its spec soon.
-    if (child == nullptr && registry_.restored_seen().contains(item.uid)) reply.higher.push_back(item);
-    if (child == nullptr) continue;
+    const bool is_restored = child == nullptr && registry_.restored_seen().contains(item.uid);
+    if (is_removed || is_restored) reply.higher.push_back(item);
+    if (is_removed || child == nullptr) continue;
     const auto known = child->highest_epoch();
     // Co-owners may reserve the same: their generations differ by the node.
     const bool taken = roles_.replicated(*child) ? known > item.epoch : known >= item.epoch;

@@ -24,7 +24,7 @@ void Placement::evaluate(Child& child) {
   auto* local = supervisor_.find(child.uid);
   if (!child.spec) {
     moves_.forget(child.uid);
-    if (local != nullptr && events_.awaits_erasure(*local)) return wait(child);
+    if (local != nullptr && events_.delays_stop(*local)) return wait(child);
     if (local != nullptr)
       return supervisor_.stop(child.uid, local->is_entity() ? StopReason::conflict : StopReason::user);
     if (instances(child).own() != nullptr) show(child, InstanceState::released, 0);

@@ -74,6 +74,19 @@ std::uint32_t OpenOperations::add(Operation::Kind kind, Token token, Time deadli
   return last_id;
 }
 
+std::uint32_t OpenOperations::promote_stop(const Uid& uid) {
+  const auto found = followers.find(uid);
+  if (found == followers.end()) return 0;
+  for (const auto id : found->second) {
+    const auto op = all.find(id);
+    if (op == all.end() || op->second.kind != Operation::Kind::stop) continue;
+    op->second.items[op->second.index.find(uid)].followed = false;
+    unfollow(id, uid);
+    return id;
+  }
+  return 0;
+}
+
 void OpenOperations::unfollow(std::uint32_t id, const Uid& uid) {
   const auto found = followers.find(uid);
   if (found == followers.end()) return;

@@ -113,6 +113,8 @@ struct OpenOperations {
   /// Returns the id of the new operation.
   std::uint32_t add(Operation::Kind kind, Token token, Time deadline);
   void unfollow(std::uint32_t id, const Uid& uid);
+  /// A stop that follows this removed child takes it over, so that the registry keeps it. 0: there is none.
+  std::uint32_t promote_stop(const Uid& uid);
 
   std::map<std::uint32_t, Operation> all{};
   /// Operations that wait for a child which another operation started or is stopping.

@@ -275,9 +275,7 @@ void Requests::end_family(const std::string& id) {
 
 void Requests::end_with_parent(Child& child, bool spares_durable) {
   if (is_stopping(child)) return;
-  if (const auto& id = child.spec->spec.id;
-      !registry_.parents().contains(id) && !stops_.has_stopping_children(id))
-    return stops_.remove_with_parent(child, spares_durable);
+  if (!has_family(child.spec->spec.id)) return stops_.remove_with_parent(child, spares_durable);
   on(event::submitted(0, request::Stop{}));
   auto& op = open_.all.at(open_.last_id);
   op.stop.with_parent = true;

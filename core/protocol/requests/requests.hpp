@@ -71,6 +71,11 @@ class Requests {
   std::string why_nobody(const ChildSpec& spec) const;
   /// It has the form of one, and no child has this id.
   bool is_entity(std::string_view id) const { return stops_.is_entity(id); }
+  /// Some child belongs to this id, or did and is still stopping.
+  bool has_family(const std::string& id) {
+    return registry_.parents().contains(id) || stops_.has_stopping_children(id);
+  }
+  bool holds_back(const std::string& parent) { return stops_.holds_back(parent); }
   bool idle() const { return open_.all.empty(); }
 
  private:

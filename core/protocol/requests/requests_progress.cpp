@@ -24,7 +24,7 @@ void Requests::detach(std::uint32_t id, const Item& item) {
   if (item.followed) return open_.unfollow(id, item.uid);
   auto* child = item.uid ? registry_.find(item.uid) : nullptr;
   if (child == nullptr || child->op != id) return;
-  child->op = 0;
+  child->op = child->spec ? 0 : open_.promote_stop(item.uid);
   registry_.release_if_empty(*child);
 }
 

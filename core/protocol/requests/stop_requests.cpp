@@ -22,8 +22,11 @@ bool StopRequests::stopped_everywhere(const Child& child) const {
 }
 
 void StopRequests::on_child_going(const Child& child) {
-  if (const auto& parent = child.spec->spec.kind->parent; !parent.empty() && !stopped_everywhere(child))
-    stopping_[parent].push_back(child.uid);
+  const auto& parent = child.spec->spec.kind->parent;
+  if (parent.empty() || stopped_everywhere(child)) return;
+  auto& stopping = stopping_[parent];
+  stopping.children.push_back(child.uid);
+  stopping.last_removal = ctx_.now;
 }
 
 bool StopRequests::drop_stopped(std::list<Uid>& children) {
@@ -35,14 +38,14 @@ bool StopRequests::drop_stopped(std::list<Uid>& children) {
 
 bool StopRequests::has_stopping_children(const std::string& parent) {
   const auto found = stopping_.find(parent);
-  return found != stopping_.end() && !drop_stopped(found->second);
+  return found != stopping_.end() && !drop_stopped(found->second.children);
 }
 
 void StopRequests::tick() {
   if (ctx_.now < next_purge_) return;
   next_purge_ = ctx_.now + std::chrono::milliseconds(100);
   for (auto at = stopping_.begin(); at != stopping_.end();)
-    at = drop_stopped(at->second) ? stopping_.erase(at) : std::next(at);
+    at = drop_stopped(at->second.children) ? stopping_.erase(at) : std::next(at);
 }
 
 /// The item of a child that is to end.

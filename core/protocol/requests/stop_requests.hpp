@@ -51,6 +51,12 @@ class StopRequests {
   void on_child_going(const Child& child);
   /// Children of it are removed, and their workers have not stopped yet.
   bool has_stopping_children(const std::string& parent);
+  /// The worker of a removed parent waits for them too, because its remover may have joined too late to know
+  /// them. It waits for shutdown_timeout at most, because parents can form a cycle.
+  bool holds_back(const std::string& parent) {
+    return has_stopping_children(parent) &&
+           ctx_.now - stopping_.at(parent).last_removal < ctx_.config.shutdown_timeout;
+  }
   void tick();
   void on_looked_for();
   /// Checks the other stops, the witnesses and the poll that this stop waits for. True: it can go on.
@@ -77,7 +83,12 @@ class StopRequests {
   Quarantine& quarantine_;
   OpenOperations& open_;
   const StopEntity stop_entity_;
-  std::map<std::string, std::list<Uid>> stopping_{};  ///< removed children that may still run, by parent
+  /// Removed children that may still run.
+  struct Stopping {
+    std::list<Uid> children{};
+    Time last_removal{};
+  };
+  std::map<std::string, Stopping> stopping_{};  ///< by parent
   Time next_purge_{};
 };
 
