@@ -48,7 +48,7 @@ void ChildWiring::on_child_changed(Child& child) {
 void ChildWiring::pass_on_place(const Child& child) {
   if (!hub_.topics.keeps_place_of(child.uid) || !child.spec) return;
   if (const auto* local = hub_.supervisor.find(child.uid); local != nullptr && !local->follows()) return;
-  if (const auto to = next_place(child); to != hub_.ctx.self()) hub_.topics.on_elsewhere(child.uid, to);
+  hub_.topics.redirect(child.uid, next_place(child));
 }
 
 /// New owners change no row. A node that leaves may keep the place of a child that has never come.

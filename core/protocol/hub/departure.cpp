@@ -37,8 +37,13 @@ void Departure::on(const event::LeaveCluster& e) {
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
            "leaving: handing over " + std::to_string(supervisor_.count()) + " children");
-  membership_.set_status(MemberStatus::leaving);
   links_.clients().announce_leave();
+  if (!must_join_first()) membership_.set_status(MemberStatus::leaving);
+}
+
+/// A client may have chosen this node for its messages, and only a member can forward them.
+bool Departure::must_join_first() const {
+  return !membership_.joined() && !links_.clients().all_gone() && ctx_.now < until_;
 }
 
 void Departure::terminate(const std::string& why) {
@@ -55,6 +60,10 @@ Time Departure::next_deadline() const {
 void Departure::check() {
   answer_farewells();
   if (!token_) return;
+  if (membership_.status() != MemberStatus::leaving) {
+    if (must_join_first()) return;
+    membership_.set_status(MemberStatus::leaving);
+  }
   const bool late = ctx_.now >= until_;
   if (!said_) {
     if (supervisor_.count() == 0 && calls_.held() != 0 && nobody_stays())
@@ -78,7 +87,8 @@ bool Departure::is_ready() {
                         links_.clients().all_gone() && has_stored_sends()) ||
                        mutated(Mutation::leaves_at_once);
   if (ctx_.now >= until_ && !rest_ends_) end_rest();
-  return rest_ends_ ? supervisor_.count() == 0 || ctx_.now >= until_ : drained && said_farewell();
+  if (!rest_ends_) return drained && said_farewell();
+  return ctx_.now >= until_ || (supervisor_.count() == 0 && passed_on && said_farewell());
 }
 
 /// Those up to the end of its last worker. The program may go on sending for ever.
@@ -114,8 +124,8 @@ bool Departure::said_farewell() {
     }
   }
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
-  const bool answered = calls_.open_calls().size() == 0 || membership_.up_peers().empty();
-  const bool has_sent_all = links_.data_idle() && !topics_.has_places_to_tell();
+  const bool answered = rest_ends_ || calls_.open_calls().size() == 0 || membership_.up_peers().empty();
+  const bool has_sent_all = links_.data_idle() && !topics_.has_places_to_tell() && !topics_.awaits_places();
   return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
 }
@@ -138,6 +148,8 @@ void Departure::answer_farewells() {
 }
 
 void Departure::say_leave() {
+  commands_.refuse_all(
+      {ErrorCode::stopped, "the hub has stopped"});  // no member would learn of their effects
   supervisor_.stop_all(StopReason::shutdown);
   registry_sync_.flush_specs();
   registry_sync_.flush_rows();
@@ -157,7 +169,6 @@ void Departure::end() {
   const Error stopped{ErrorCode::stopped, "the hub has stopped"};
   requests_.fail_all(stopped);
   calls_.fail_all(stopped);
-  commands_.refuse_all(stopped);
   ctx_.emit(effect::CompleteVoid{*token_, left_as_});
   token_.reset();
 }

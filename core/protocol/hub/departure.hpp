@@ -36,9 +36,11 @@ class Departure {
 
   bool leaving() const { return token_.has_value() || left_; }
   bool terminated() const { return terminated_; }
-  bool over() const { return terminated_ || left_; }
+  /// It takes no commands any more.
+  bool over() const { return terminated_ || said_; }
 
  private:
+  bool must_join_first() const;
   bool nobody_stays() const;
   bool is_ready();
   bool has_stored_sends();

@@ -185,6 +185,7 @@ void Topics::tick() {
 Time Topics::next_deadline() const {
   if (has_places_to_tell() || !catch_ups_.empty()) return Time::zero();
   auto due = unplaced_.empty() ? mark_due_ : std::min(mark_due_, unplaced_.begin()->first);
+  if (awaits_places()) due = std::min(due, parted_unplaced_.begin()->first);
   for (const auto& [from, stream] : streams_) due = std::min(due, stream.ask_due);
   return due;
 }

@@ -68,11 +68,13 @@ class Topics {
   void on_gone(const Uid& uid, NodeId to);
   bool keeps_place_of(const Uid& uid) const { return !parted_.empty() && parted_.contains(uid); }
   std::vector<Uid> kept_places() const;
-  /// It belongs there by now.
-  void on_elsewhere(const Uid& uid, NodeId node);
+  /// The child now belongs on that node, which may be this one.
+  void redirect(const Uid& uid, NodeId node);
   /// `local`: the child here, if there is one.
   void on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up);
   bool has_places_to_tell() const { return !leaving_.empty() || !have_left_.empty(); }
+  /// A worker has ended here before it knew its place, and its next node has not been told one yet.
+  bool awaits_places() const { return !parted_unplaced_.empty(); }
 
   // -- readers with a position (topics_replay.cpp)
   void on(const event::AskTopicPosition& ask, const Membership& membership);
@@ -170,6 +172,7 @@ class Topics {
   Duration mark_wait_{};
   std::map<std::uint64_t, Listener> listeners_{};        ///< by serial
   std::set<std::pair<Time, std::uint64_t>> unplaced_{};  ///< of these, by `until`
+  std::set<std::pair<Time, Uid>> parted_unplaced_{};     ///< the same for workers that have ended meanwhile
   std::map<Uid, Parted> parted_{};
   std::vector<Uid> leaving_{};  ///< parted in this turn, and told in the next: something may still come back
   std::vector<Uid> have_left_{};  ///< told now

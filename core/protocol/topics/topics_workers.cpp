@@ -166,6 +166,8 @@ void Topics::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& le
   unplaced_.erase({listener.until, serial});
   end(listener, leftovers);
   if (listener.to && listener.placed) return;  // told
+  // In time for the next worker, which waits for a place no longer than this one would have.
+  if (!listener.placed) parted_unplaced_.emplace(listener.until - kPlacePatience / 2, listener.uid);
   parted_[listener.uid] = {std::move(listener.had), listener.since,
                            ctx_.now + kKept,        listener.to,
                            listener.placed,         std::move(listener.undone)};
@@ -258,12 +260,12 @@ std::vector<Uid> Topics::kept_places() const {
   return uids;
 }
 
-void Topics::on_elsewhere(const Uid& uid, NodeId node) {
+void Topics::redirect(const Uid& uid, NodeId node) {
   const auto parted = parted_.find(uid);
   if (parted == parted_.end()) return;
   parted->second.to = node;
-  if (!parted->second.placed) return;  // it is passed on when it comes
-  leaving_.push_back(uid);
+  // A place that has yet to arrive is passed on when it comes.
+  if (parted->second.placed && node != ctx_.self()) leaving_.push_back(uid);
 }
 
 void Topics::on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up) {
@@ -299,10 +301,18 @@ void Topics::on(const TopicPlace& place, const LocalChild* local, const std::fun
 void Topics::look_at_listeners() {
   for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
     const auto parted = parted_.find(uid);
-    if (parted == parted_.end() || !parted->second.placed || !parted->second.to) continue;
+    if (parted == parted_.end() || !parted->second.placed || !parted->second.to ||
+        parted->second.to == ctx_.self())
+      continue;
     tell_place(uid, place_before(parted->second.undone, parted->second.had), parted->second.since,
                parted->second.to);
     parted_.erase(parted);
+  }
+  while (!parted_unplaced_.empty() && parted_unplaced_.begin()->first <= ctx_.now) {
+    const auto parted = parted_.find(parted_unplaced_.begin()->second);
+    parted_unplaced_.erase(parted_unplaced_.begin());
+    if (parted != parted_.end() && !std::exchange(parted->second.placed, true))
+      leaving_.push_back(parted->first);
   }
   while (!unplaced_.empty() && unplaced_.begin()->first <= ctx_.now) {
     const auto at = listeners_.find(unplaced_.begin()->second);
