@@ -47,7 +47,14 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
     return kit_.run_until(done, limit);
   }
   std::optional<programs::Finding> settle() override {
-    auto verdict = kit_.settle(std::chrono::seconds(60));
+    constexpr std::chrono::seconds kLimit(60);
+    auto verdict = kit_.settle(kLimit);
+    // A chain of calls that each wait for their timeout can hold up a move for longer.
+    if (!verdict && verdict.str().starts_with("not quiet") &&
+        has_call_ended_since(kit_.now() - programs::kCallTimeout))
+      verdict = kit_.settle(3 * kLimit);
+    if (verdict && !kit_.run_until([this] { return !awaits_erasures(); }, kLimit) && kit_.check())
+      return programs::Finding{"comes_to_rest", "a removed child stays in the store"};
     if (verdict) verdict = kit_.check();
     if (verdict) return {};
     const auto& text = verdict.str();
@@ -102,6 +109,18 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   }
 
  private:
+  bool has_call_ended_since(programs::Moment since) const {
+    return recorder_.read([&](const programs::History& history) {
+      return std::ranges::any_of(history.actions, [&](const Action& one) {
+        return one.step->is("call call_all") && one.is_done() && one.ended > since;
+      });
+    });
+  }
+  bool awaits_erasures() {
+    return std::ranges::any_of(sim_.running_nodes(),
+                               [](const auto* node) { return node->view().awaits_erasures; });
+  }
+
   void on_effect(const sim::SimNode& /*node*/, const protocol::Effect& effect) override {
     const auto* log = get_if<protocol::effect::Log>(&effect);
     if (log == nullptr || !log->text.starts_with("erased from the store")) return;

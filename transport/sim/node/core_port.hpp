@@ -18,6 +18,7 @@ struct CoreView {
   bool agreed = false;               ///< all members announced this view
   std::vector<std::string> seats{};  ///< names or lives that are counted for a quorum
   std::size_t moves = 0;             ///< children that it has asked others for
+  bool awaits_erasures = false;
 };
 
 /// Whether this node has the seat: its name, or its life.

@@ -51,11 +51,15 @@ void stop_holds(const Evidence& e, const Action& stop) {
     return;
   for (const auto& object : e.history.objects) {
     if (!e.selects(stop, object.worker)) continue;
-    // Network partition: both sides can have a child with the id, and a stop ends that of its side.
-    const auto is_ordinary_rival = [&](const Action& other) {
-      return other.worker == object.worker && !is_gone && !e.is_calm && !e.recorder.starts_durable(other);
+    // Network partition: both sides can have a child with the id, and a stop ends that of its side. Starts
+    // and stops: a node without a store does not see a child that only the store knows.
+    const auto is_rival = [&](const Action& other) {
+      const bool hides_it = e.recorder.lacks_store(stop.node) && other.number > object.child &&
+                            other.issued < stop.ended && (other.error || other.ended > stop.issued);
+      return other.worker == object.worker && !is_gone && !e.is_calm &&
+             (hides_it || !e.recorder.starts_durable(other));
     };
-    if (was_known(e, object.child, stop.issued) && !e.any("start ensure", is_ordinary_rival) &&
+    if (was_known(e, object.child, stop.issued) && !e.any("start ensure", is_rival) &&
         (e.is_calm || (object.is_durable && !stop.step->has("by"))))
       require(!is_left(e, object), "stop_holds", stop, " is confirmed, and the child of ", object,
               " is there");
@@ -68,7 +72,11 @@ void stop_holds(const Evidence& e, const Action& stop) {
       require(object.stopped < stop.ended, "stop_is_complete", stop, " is answered before the on_stop of ",
               object);
   }
-  // Entities: a stop erases the state.
+  // Entities: a stop erases the state, unless it reaches an activation that runs without a store.
+  const auto has_no_store = [&](const Object& one) {
+    return one.worker == stop.worker && !one.is_durable && one.began < stop.ended && one.ended > stop.issued;
+  };
+  if (std::ranges::any_of(e.history.objects, has_no_store)) return;
   for (const auto* call : e.actions("call"))
     if (e.recorder.is_entity(call->worker) && e.selects(stop, call->worker) &&
         e.remainders[call->worker].is_durable && call->has_succeeded() && call->ended < stop.issued &&
@@ -140,6 +148,13 @@ void deaths_end_dependents(const Evidence& e) {
       death_ends_dependents(e, object, death.issued, true);
 }
 
+/// Starts and stops: durable children are spared if an ancestor throws while it starts.
+bool may_end_by_failed_start(const Evidence& e, int parent) {
+  return e.any("throw", [&](const Action& thrown) {
+    return thrown.worker < parent && thrown.origin->run->script->is("on_start spawn");
+  });
+}
+
 /// Starts and stops: no child outlives its parent, also if its start races with the stop. A durable one does
 /// if its parent disappears in another way.
 void no_orphans(const Evidence& e, int worker) {
@@ -150,10 +165,8 @@ void no_orphans(const Evidence& e, int worker) {
     return start.worker < worker && !start.has_succeeded() &&
            !(start.error && start.error->code == ErrorCode::already_started);
   };
-  const auto ends_a_start = [&](const Action& thrown) {
-    return thrown.worker < parent && thrown.origin->run->script->is("on_start spawn");
-  };
-  const bool may_disappear = !e.is_calm || e.any("throw", ends_a_start) || e.any("start ensure", is_undone);
+  const bool may_disappear =
+      !e.is_calm || may_end_by_failed_start(e, parent) || e.any("start ensure", is_undone);
   if (left.is_durable && may_disappear) return;
   require(e.remainders[parent].exists, "no_orphans", "worker ", std::to_string(worker), " has no parent");
   const auto& first = *std::ranges::find(e.history.objects, left.child, &Object::child);
@@ -179,7 +192,8 @@ void children_stop_first(const Evidence& e, const Object& parent) {
   for (const auto& child : e.history.objects)
     if (e.recorder.parent_of(child.worker) == parent.worker &&
         was_known(e, child.child, parent.stopped - e.with_slack(200ms)) &&
-        child.stop_reason == StopReason::user)
+        child.stop_reason == StopReason::user &&
+        !(child.is_durable && may_end_by_failed_start(e, parent.worker)))
       require(child.stopped < parent.stopped, "children_stop_first", parent, " stops before ", child);
 }
 

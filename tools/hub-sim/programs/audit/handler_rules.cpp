@@ -24,6 +24,13 @@ void state_is_kept(const Evidence& e) {
               "the view of worker ", std::to_string(worker), " is wrong");
 }
 
+/// Failure cases, Entities and sent messages: an activation that began without a store is stopped when a
+/// member with a store joins. Every program ends with such a member.
+void no_shadow(const Evidence& e, const Object& object) {
+  if (object.child == 0 && !object.is_durable && e.worker(object.worker).has("durable"))
+    require(object.ended != kNotYet, "no_shadow", object, " hides the stored entity");
+}
+
 /// The table. Guarantees, Exception: the unsaved changes are undone.
 void all_or_nothing(const Evidence& e, const Run& run) {
   std::set<Saved> parts;
@@ -161,6 +168,7 @@ void error_spares_others(const Evidence& e, const Action& call) {
 }  // namespace
 
 void audit_handlers(const Evidence& e) {
+  for (const auto& object : e.history.objects) no_shadow(e, object);
   state_is_kept(e);
   for (const auto& run : e.history.runs) {
     if (run.object->is_durable) all_or_nothing(e, run);

@@ -37,6 +37,7 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
     return call.origin != nullptr && call.ended > call.issued + 3s && e.may_be_failed(call.worker);
   };
   if (e.any("call call_all", waits_for_failed)) return;
+  if (code == timeout && request.step->has("retry") && e.may_be_failed(request.worker)) return;
   require(code != timeout && code != overloaded && code != system, "fails_for_a_cause", request,
           " ends with ", request.error->message);
   if (!request.step->is("call") || !e.is_steady(request.worker, request.issued) ||
@@ -54,6 +55,7 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
   const bool needs_store = request.step->has("key") || mark_of(*request.step) == "transactional";
   const bool has_cause = code == worker_crashed ||
                          (code == refused && request.step->has("any") && e.is_replicated) ||
+                         (code == no_such_child && request.step->has("any") && request.step->has("node")) ||
                          (code == refused && needs_store && !e.remainders[request.worker].is_durable) ||
                          (code == no_reply && std::ranges::count(runs, Ending::dropped, &Run::ending) > 0) ||
                          (code == unknown && (std::ranges::any_of(runs, was_interrupted) ||
@@ -68,9 +70,13 @@ void answer_is_true(const Evidence& e, const Action& call) {
     if (!call.error || delivered(*call.error) != Delivered::no || call.step->has("key") ||
         call.step->is("answer"))
       return;
+    // A late copy is an attempt of which the caller does not know, so its error cannot cover that.
+    const bool has_copies = e.recorder.program.root.part("faults").has("late_copy");
     for (const auto* run : e.runs_of(call))
-      require(run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes,
-              "answer_is_true", call, " was handled, but ends with ", call.error->message);
+      require(
+          (has_copies && run->began > call.ended) ||
+              (run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes),
+          "answer_is_true", call, " was handled, but ends with ", call.error->message);
     return;
   }
   const auto& run = e.history.run(call.answered_by);
@@ -192,9 +198,13 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
   if ((!step.is("cast") || e.any("leave", leaves)) && e.any("join", joins)) return;
   const auto runs = e.runs_of(message, worker);
   const auto has_arrived = [&](const Run* run) {
+    // Exception: a handler that ends its worker also fails if on_stop throws.
+    const bool ends_worker =
+        e.any("finish stop_self", [&](const Action& end) { return e.belongs_to(*end.origin->run, *run); });
     const auto throws = [&](const Run& other) {
+      const bool is_blamed = Evidence::is_marked(*run) || (ends_worker && other.script->is("on_stop"));
       return other.ending == Ending::threw &&
-             (e.belongs_to(other, *run) || (Evidence::is_marked(*run) && other.object == run->object));
+             (e.belongs_to(other, *run) || (is_blamed && other.object == run->object));
     };
     return Evidence::has_failed(*run) || e.saved(e.history.segment(run->segments.front())) != Saved::no ||
            std::ranges::any_of(e.history.runs, throws);

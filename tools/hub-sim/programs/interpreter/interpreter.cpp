@@ -160,6 +160,8 @@ const Step* Interpreter::advance(Cursor& cursor) try {
   }
   return nullptr;
 } catch (...) {
+  if (cursor.segment == nullptr && recorder_.is_in_dead_host())
+    throw;  // segment_of has thrown, not the script
   cursor.ending = Ending::threw;
   (void)end_run(cursor);
   throw;

@@ -40,7 +40,8 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "call task sleep successors ensure.ordinary crash",
     "join leave migrate put cluster.old join.old worker.state",
     "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
-    "full_stop join join.storeless worker.entity",
+    "full_stop join join.storeless worker.entity", "join join.storeless metadata stop migrate full_stop",
+    "call crash call.any call.node call.retry call.client faults.call_memory", "join leave migrate cast publish",
     "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle"};
 // clang-format on
 
@@ -295,6 +296,7 @@ class Generator {
     if (step.is("call send")) offer(step, "key", 0.4);
     if (step.is("call"))
       offer(step, "retry", 0.2), offer(step, "any", 0.1), offer(step, "timeout", 0.05, {"2", "20"});
+    if (step.has("any")) offer(step, "node", 0.5, {"0", "1", "2"});
     if (step.is("cast broadcast")) offer(step, "all", 0.2);
     if (step.is("publish")) offer(step, "lossy", 0.3);
     if (step.is("remind")) offer(step, "shared", 0.5);

@@ -29,9 +29,10 @@ std::chrono::milliseconds timeout_of(const Step& step) {
 }
 
 CallOptions Envelope::call_options() const {
+  const auto instance = node.empty() ? To::any : To::node(node);
   return {.timeout = timeout_of(*step),
           .retry = step->has("retry"),
-          .to = step->has("any") && key.empty() ? To::any : To(),
+          .to = step->has("any") && key.empty() ? instance : To(),
           .idempotency_key = key};
 }
 
@@ -86,7 +87,9 @@ Envelope Recorder::envelope_of(const Action& action) const {
   return {id_of(action.worker),
           step.text("misfit") == "name" ? "unknown" : handler_name(form_of(step), mark_of(step)),
           step.has("misfit") ? encode(std::string("no order")) : encode(Order{action.message}),
-          step.has("key") ? "key" + std::to_string(action.message) : "", &step};
+          step.has("key") ? "key" + std::to_string(action.message) : "",
+          step.has("node") ? "n" + step.text("node") : "",
+          &step};
 }
 
 bool Recorder::admit(const Step& step) {

@@ -42,6 +42,7 @@ struct Envelope {
   std::string name{};
   Bytes body{};
   std::string key{};
+  std::string node{};  ///< whose instance a call asks; the options of the call point to it
   const Step* step = nullptr;
 
   CallOptions call_options() const;
