@@ -226,7 +226,7 @@ bool Registry::add_spec(SpecPtr spec) {
   if (!kind.tag.empty()) by_tag_[kind.tag].insert(child.slot);
   inserted_.push_back(child.spec->spec.id);
   touch(child);
-  if (child.loses || child.loser != kNoSlot) {
+  if (child.has_rival()) {
     for (auto slot : all_of(child.spec->spec.id))
       if (slot != child.slot) listener_->on_child_changed(slots_[slot]);
   }

@@ -51,6 +51,8 @@ struct Child {
   bool durable() const { return spec && spec->spec.kind->durable; }
   /// The activation of an entity. It runs on the origin of its uid, and has no owners.
   bool is_entity() const { return spec && spec->spec.kind->entity; }
+  /// Another live child has the same id.
+  bool has_rival() const { return loses || loser != kNoSlot; }
   const SmallVector<Entry, 2>& entries() const { return standing->entries; }
   const SmallVector<NodeId, 2>& owners() const { return standing->owners; }
   bool has_owner(NodeId node) const {

@@ -57,8 +57,18 @@ void RegistrySync::take_specs(const std::vector<SpecPtr>& specs, bool pulled) {
     auto* child = registry_.find(spec->uid);
     if (child == nullptr) continue;
     child->heard_late = pulled;
+    if (child->has_rival() && !child->is_entity()) pull_from_origins(spec->spec.id);
     events_.on_spec_added(*child);
   }
+}
+
+/// One of two children with this id may have been stopped before the other was started, in a publication that
+/// has not arrived. The origin of the later child knows of that stop, and no loser is removed during a pull.
+void RegistrySync::pull_from_origins(std::string_view id) {
+  for (const auto slot : registry_.all_of(id))
+    if (const auto origin = registry_.at(slot)->uid.origin;
+        origin != ctx_.self() && membership_.is_up(origin))
+      pull(origin, false);
 }
 
 void RegistrySync::take_values(const std::vector<UidValue>& values) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -112,6 +113,7 @@ class RegistrySync {
 
   bool was_removed_before_restart(const SpecRecord& spec) const;
   void take_specs(const std::vector<SpecPtr>& specs, bool pulled);
+  void pull_from_origins(std::string_view id);
   void take_values(const std::vector<UidValue>& values);
   void take_table(NodeId from, const TablePart& part);
   void end_copy(NodeId node, std::size_t budget);

@@ -41,7 +41,7 @@ class Restoration {
     std::vector<Uid> outdated;
     for (Slot slot = 0; slot < registry_.slot_end(); ++slot) {
       const auto* child = registry_.at(slot);
-      if (child == nullptr || !child->spec || (!child->loses && child->loser == kNoSlot)) continue;
+      if (child == nullptr || !child->spec || !child->has_rival()) continue;
       const auto is_from_file = [this](Slot one) { return is_only_in_files(*registry_.at(one)); };
       if (is_from_file(slot) && !std::ranges::all_of(registry_.all_of(child->spec->spec.id), is_from_file))
         outdated.push_back(child->uid);
