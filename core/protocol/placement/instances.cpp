@@ -55,19 +55,18 @@ bool Instances::ran_here_last() const {
 }
 
 /// The last rows of a leaver may be missing. A node that has joined since has not seen it leave.
-bool Instances::ended_by_plan(const Entry& entry) const {
-  return membership_.said_leave(entry.node) ||
-         (entry.state == InstanceState::moving && !membership_.members().contains(entry.node));
+bool Instances::ended_with_node(const Entry& entry) const {
+  const bool may_have_left =
+      entry.state == InstanceState::moving && !membership_.members().contains(entry.node);
+  return entry.listed() && is_lost(entry.node) && !may_have_left;
 }
 
 StartReason Instances::start_reason() const {
   if (ran_here_last())  // the target of its move may have gone
     return !own()->listed() && own()->reason == RunReason::move ? StartReason::move : StartReason::restart;
-  const auto ended_with_node = [&](const Entry& e) {
-    return e.listed() && is_lost(e.node) && !ended_by_plan(e);
-  };
   const bool replaces_lost_replica =
-      other_lister() != nullptr && std::ranges::any_of(child_.entries(), ended_with_node);
+      other_lister() != nullptr &&
+      std::ranges::any_of(child_.entries(), [&](const Entry& e) { return ended_with_node(e); });
   return replaces_lost_replica || loss() != Loss::none ? StartReason::takeover : StartReason::move;
 }
 

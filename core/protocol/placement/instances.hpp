@@ -33,7 +33,7 @@ class Instances {
   /// Which other node ran it last, as far as is known.
   NodeId last_runner() const;
   bool ran_here_last() const;
-  bool ended_by_plan(const Entry& entry) const;
+  bool ended_with_node(const Entry& entry) const;
   /// Why it starts on this node, if this node has not asked another one for it.
   StartReason start_reason() const;
   Loss loss() const;

@@ -140,8 +140,8 @@ void Placement::promote(const Child& child, std::uint64_t epoch) {
   if (!local.durable()) return supervisor_.promote(local, epoch);
   // Rows of dead nodes stay for a while. One of this node's earlier incarnation is from before it came back.
   const auto* last = child.latest([](const Entry& e) { return e.role != Role::passive; });
-  const bool lost = last != nullptr && last->listed() && last->node.name() != ctx_.self().name() &&
-                    !instances(child).ended_by_plan(*last);
+  const bool lost =
+      last != nullptr && last->node.name() != ctx_.self().name() && instances(child).ended_with_node(*last);
   supervisor_.promote_anew(local, epoch, lost ? StartReason::takeover : StartReason::move);
 }
 
