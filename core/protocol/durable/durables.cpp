@@ -118,6 +118,7 @@ void Durables::erase(store::Erase request) {
     ctx_.emit(effect::AskStore{store::Edit{uid, spec}});  // an erasure keeps the spec of an existing row
     unanswered_.edits.emplace(uid, ctx_.now);
   }
+  unanswered_.erased_ids.insert(local_hash(request.id));
   ctx_.emit(effect::AskStore{std::move(request)});
 }
 
@@ -268,6 +269,7 @@ void Durables::on(const store::Claim& claim, const store::Claim::Answer& answer)
 }
 
 void Durables::on(const store::Erase& erase, const store::Status& answer) {
+  unanswered_.erased_ids.extract(local_hash(erase.id));
   if (erase.only_if_unsaved) return on_withdrawn(erase.uid, answer.outcome);
   for_others_.erasures.on_answered(erase.uid, ctx_.now);
   if (unanswered_.erasures.erase(erase.uid) != 0) events_.on_erase_answered(erase.uid);

@@ -71,7 +71,8 @@ class Durables {
   bool look_for(const std::string& id);
   /// Of such an id, too. True: its child was removed, and the store may still have it.
   bool may_have(const std::string& id) {
-    return knows_all() && (look_for(id) || for_others_.awaited.has(id));
+    return knows_all() &&
+           (look_for(id) || for_others_.awaited.has(id) || unanswered_.erased_ids.contains(local_hash(id)));
   }
   /// The registry has every durable child that the store had at this time. If not, the store is polled. In a
   /// store outage, the members' registries count instead, if no member is missing.
@@ -205,6 +206,9 @@ class Durables {
   struct UnansweredWrites {
     std::set<Uid> erasures{};
     std::set<Uid> withdrawals{};
+    /// The hashes of the ids of all erasures, also for other nodes. A poll overtakes one that the store
+    /// refuses.
+    std::multiset<std::uint64_t> erased_ids{};
     std::multimap<Uid, Time> edits{};  ///< and when each was sent
   };
   UnansweredWrites unanswered_{};
