@@ -78,6 +78,7 @@ struct Operation {
     Time began{};
     std::vector<std::size_t> unpolled{};  ///< items that wait for a poll of the store
     SmallVector<NodeId, 2> witnesses{};   ///< whose rows the items in transit wait for
+    Time awaits_members_until{kNever};    ///< kNever: it does not wait for them
     Family family{};
     StopResult result{};
   };

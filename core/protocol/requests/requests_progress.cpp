@@ -302,8 +302,12 @@ bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
   }
   let_go(op);
   recheck(op, budget);
-  if (op.publication == 0) op.publication = registry_sync_.flush_specs();
-  if (!op.late && (op.open > 0 || !copies_confirmed(op))) return op.pass.rechecked >= op.items.size();
+  if (op.publication == 0) {
+    op.publication = registry_sync_.flush_specs();
+    if (op.kind == Kind::stop) stops_.on_published(op);
+  }
+  if (!op.late && (op.open > 0 || !copies_confirmed(op) || stops_.awaits_members(op)))
+    return op.pass.rechecked >= op.items.size();
   if (!roll_back(op, budget) || !tell(id, op, budget)) return false;
   finish(id, op);
   return true;
@@ -342,7 +346,7 @@ Time Requests::next_deadline() const {
   if (!open_.touched.empty()) return Time::zero();
   Time due = kNever;
   for (const auto& [id, op] : open_.all) {
-    due = std::min(due, op.deadline);
+    due = std::min({due, op.deadline, op.stop.awaits_members_until});
     if (op.start.answer_until != Op::kNoAnswer) due = std::min(due, op.start.answer_until);
   }
   return due;

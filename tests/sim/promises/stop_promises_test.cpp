@@ -45,6 +45,22 @@ TEST_CASE("promises: on_stop of a stopped durable child follows the erasure") {
   CHECK(lab.count("x stop") == 1);
 }
 
+TEST_CASE("promises: a stop waits briefly for a member that is slow") {
+  for (const bool resumes : {true, false}) {
+    CAPTURE(resumes);
+    ProbeCluster lab({.nodes = {"a", "b", "c", "d", "e"}});
+    lab.start({.id = "x"});
+    const auto others = lab.all_but(lab.runs_on("x").at(0));
+    lab.cluster.pause(others.back());
+    const auto& stop = lab.cluster.stop(others.front(), StopBy::ids, {"x"});
+    lab.cluster.run_for(100ms);
+    CHECK_FALSE(stop.done());
+    if (resumes) lab.cluster.resume(others.back());
+    lab.cluster.run_for(resumes ? 10ms : 310ms);
+    CHECK(stop.ok());
+  }
+}
+
 TEST_CASE("promises: a parent that has crashed moves only when its dependents have ended") {
   ProbeCluster lab;
   lab.start({.id = "parent"});

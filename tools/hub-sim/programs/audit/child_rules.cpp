@@ -23,15 +23,15 @@ bool may_miss_store(const Evidence& e, const Action& change) {
          e.any("crash vanish full_stop", [&](const Action& death) { return death.issued > change.issued; });
 }
 
-/// Starts and stops: a child exists from its start until something removes it. I3 judges ordinary children
-/// under faults.
+/// Starts and stops: a child exists from its start until something removes it, also if frames are lost. I3
+/// judges ordinary children under faults of nodes.
 void start_holds(const Evidence& e, const Action& start) {
   if (!start.has_succeeded()) return;
   const auto is_ordinary = [&](const Action& other) {
     return other.worker == start.worker && !e.recorder.starts_durable(other);
   };
   const bool is_durable = !e.any("start ensure", is_ordinary);
-  if ((is_durable || e.is_calm) && !e.may_be_removed(start.worker, start.issued, is_durable))
+  if ((is_durable || !e.has_node_fault()) && !e.may_be_removed(start.worker, start.issued, is_durable))
     require(e.remainders[start.worker].exists, "start_holds", start, " has succeeded, and its child is gone");
 }
 

@@ -101,11 +101,21 @@ bool Evidence::may_have_crashed(int number, Moment after, bool or_lost_node) con
 }
 
 /// Life cycle, Supervision; Guarantees, Starts and stops.
+bool Evidence::has_node_fault() const {
+  return any("crash vanish pause isolate full_stop", [](const Action&) { return true; });
+}
+
 bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is_ancestor) const {
   const auto policy = recorder.is_entity(number) ? "" : worker(number).text("restart");
+  // Starts and stops: a stop waits for all members for two heartbeats.
+  const auto is_known_to_all = [&](const Action& stop) {
+    return stop.has_succeeded() && stop.ended <= after &&
+           stop.ended < stop.issued + std::chrono::milliseconds(400) && !has_node_fault();
+  };
   const auto removes = [&](const Action& action) {
     const auto& step = *action.step;
-    if (step.is("stop")) return selects(action, number) && acts_after(action, after);
+    if (step.is("stop"))
+      return selects(action, number) && acts_after(action, after) && (is_durable || !is_known_to_all(action));
     if (action.worker != number || !acts_after(action, after)) return false;
     if (step.is("finish stop_self")) return step.is("stop_self") || !policy.empty();
     return !recorder.is_entity(number) && (step.has("rollback") || (!is_durable && !action.has_succeeded()));

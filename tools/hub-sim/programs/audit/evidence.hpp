@@ -50,6 +50,8 @@ class Evidence {
   /// Whether the action was to take effect: its sender was confirmed, is not durable, or has saved it.
   Saved released(const Action& action) const;
 
+  /// A node has died, or was paused or isolated. Lost frames do not count.
+  bool has_node_fault() const;
   /// The manual has a cause to remove the child, or to erase the entity, at some time after this moment.
   bool may_be_removed(int worker, Moment after, bool is_durable, bool is_ancestor = false) const;
   bool may_have_crashed(int worker, Moment after, bool or_lost_node = true) const;
