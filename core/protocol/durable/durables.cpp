@@ -56,7 +56,7 @@ bool Durables::look_for(const std::string& id) {
 bool Durables::has_polled_since(Time time) {
   if (!on() || polled_at_ >= time || mutated(Mutation::answers_stops_early)) return true;
   if (asked_at_ == kNever) next_.look = ctx_.now;
-  return is_silent() && read_ && !membership_.misses_a_member();
+  return is_silent() && read_ && !membership_.misses_a_member() && registry_sync_.tables_current();
 }
 
 void Durables::tick() {
@@ -216,6 +216,13 @@ bool Durables::lacks_store(NodeId member) const {
   return types && !offers_store(types);
 }
 
+/// Such a writer may have ended before this node joined. An edit that was read from the store has no writer.
+bool Durables::may_lack_store(NodeId writer) const {
+  if (!writer || writer == ctx_.self()) return false;
+  const auto found = membership_.members().find(writer);
+  return found == membership_.members().end() || !found->second.record.types || lacks_store(writer);
+}
+
 /// Null unless the child lives and this node is its first owner.
 const Child* Durables::find_owned(const Uid& uid) const {
   const auto* child = registry_.find(uid);
@@ -238,14 +245,14 @@ void Durables::store_edit_for_writer(const Child& child, Time asked_at) {
 /// An edit may also come with a pull, or before this node owns the child.
 void Durables::on_child_changed(const Child& child) {
   if (on() && child.spec && child.value->noted.metadata && child.durable() &&
-      lacks_store(child.value->noted.writer))
+      may_lack_store(child.value->noted.writer))
     for_others_.edits_to_check.insert(child.uid);
 }
 
 /// Their age is unknown, so they yield to a later version in the store.
 void Durables::store_missed_edits() {
   for (const auto& uid : std::exchange(for_others_.edits_to_check, {}))
-    if (const auto* child = find_owned(uid); child != nullptr && lacks_store(child->value->noted.writer))
+    if (const auto* child = find_owned(uid); child != nullptr && may_lack_store(child->value->noted.writer))
       store_edit_for_writer(*child, Time::min());
 }
 

@@ -75,7 +75,7 @@ class Durables {
            (look_for(id) || for_others_.awaited.has(id) || unanswered_.erased_ids.contains(local_hash(id)));
   }
   /// The registry has every durable child that the store had at this time. If not, the store is polled. In a
-  /// store outage, the members' registries count instead, if no member is missing.
+  /// store outage, the members' registries count instead, if no member is missing and all have been pulled.
   bool has_polled_since(Time time);
   /// Of the store; 0: not known.
   std::uint32_t format() const { return format_; }
@@ -140,6 +140,7 @@ class Durables {
   static constexpr Duration kSlow = std::chrono::seconds(1);
 
   bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
+  bool may_lack_store(NodeId writer) const;
   const Child* find_owned(const Uid& uid) const;
   void judge_reach();
   void fence_reads();
