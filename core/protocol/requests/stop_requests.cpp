@@ -14,6 +14,11 @@ Error id_is_taken(const std::string& id) {
   return {ErrorCode::moved, "another child now has the id '" + id + "': retry the stop"};
 }
 
+bool awaits_witnesses(const Operation& stop, const Uid& uid) {
+  const auto item = stop.stop.witnesses.empty() ? kNoNumber : stop.index.find(uid);
+  return item != kNoNumber && stop.items[item].in_transit;
+}
+
 }  // namespace
 
 bool StopRequests::stopped_everywhere(const Child& child) const {
@@ -255,7 +260,9 @@ void StopRequests::on_child_changed(Op& op, std::size_t item, const Child& child
   const bool erasing =
       !op.stop.with_parent && durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
   if (child.spec || !stopped_everywhere(child) || erasing) return;
-  if (!op.items[item].in_transit || op.stop.witnesses.empty()) end_item(op, item);
+  // Only the stop that has removed the child knows its witnesses.
+  const auto leader = op.items[item].followed ? open_.all.find(child.op) : open_.all.end();
+  if (!awaits_witnesses(leader != open_.all.end() ? leader->second : op, child.uid)) end_item(op, item);
 }
 
 /// The store may have another durable child with the id, which was started out of this node's sight.
