@@ -272,9 +272,11 @@ void StopRequests::end_item(Op& op, std::size_t item) {
   const bool asks_store = op.token != 0 && op.stop.select == event::Select::ids &&
                           (stopped.is_durable || !stopped.uid) && !op.stop.family.above.contains(item);
   if (asks_store && !durables_.has_polled_since(op.stop.began)) return op.stop.unpolled.push_back(item);
-  const auto* other = asks_store ? registry_.winner(id) : nullptr;
-  if (other != nullptr && other->durable() && other->uid.origin != ctx_.self() &&
-      (other->heard_late || !stopped.has_run))
+  const auto was_out_of_sight = [&](Slot slot) {
+    const auto& other = *registry_.at(slot);
+    return other.durable() && other.uid.origin != ctx_.self() && (other.heard_late || !stopped.has_run);
+  };
+  if (asks_store && std::ranges::any_of(registry_.all_of(id), was_out_of_sight))
     return op.item_done(item, id_is_taken(id));
   if (!stopped.uid)
     return op.item_done(item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
