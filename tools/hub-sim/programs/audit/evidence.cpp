@@ -100,11 +100,11 @@ bool Evidence::may_have_crashed(int number, Moment after, bool or_lost_node) con
          });
 }
 
-/// Life cycle, Supervision; Guarantees, Starts and stops.
 bool Evidence::has_node_fault() const {
   return any("crash vanish pause isolate full_stop", [](const Action&) { return true; });
 }
 
+/// Life cycle, Supervision; Guarantees, Starts and stops.
 bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is_ancestor) const {
   const auto policy = recorder.is_entity(number) ? "" : worker(number).text("restart");
   // Starts and stops: a stop waits for all members for two heartbeats.
