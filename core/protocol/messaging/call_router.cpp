@@ -62,10 +62,11 @@ bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
 void CallRouter::on(event::Broadcast&& b) {
   for (const auto slot : registry_.tagged(b.tag)) {
     auto* child = registry_.at(slot);
+    if (child->loses) continue;  // its copy would go to the winner, because messages are routed by id
     CallRequest request{{b.message, b.body}, ctx_.self(), 0, child->spec->spec.id, kCastPatience};
     request.caller = b.caller;
     const auto until = ctx_.now + kCastPatience;
-    if ((recipients_.prefers_local() || b.everyone) && !child->loses && child->entries().size() > 1)
+    if ((recipients_.prefers_local() || b.everyone) && child->entries().size() > 1)
       tell_every_instance(*child, request, until);
     else
       route(std::move(request), until);
