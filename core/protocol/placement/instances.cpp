@@ -70,13 +70,19 @@ StartReason Instances::start_reason() const {
   return replaces_lost_replica || loss() != Loss::none ? StartReason::takeover : StartReason::move;
 }
 
+/// A node can leave before it hears of a child that was assigned to it.
+bool Instances::first_nodes_left() const {
+  const auto& first = child_.spec->first;
+  return !first.empty() && std::ranges::all_of(first, [&](NodeId f) { return membership_.said_leave(f); });
+}
+
 Loss Instances::loss() const {
   const auto is_active = [](const Entry& e) { return e.listed() && e.role != Role::passive; };
   if (std::ranges::any_of(child_.entries(),
                           [&](const Entry& e) { return is_active(e) && membership_.is_up(e.node); }))
     return Loss::none;
   const auto* last = child_.latest([](const Entry& e) { return e.role != Role::passive; });
-  if (last == nullptr) return child_.entries().empty() ? Loss::possible : Loss::none;
+  if (last == nullptr) return child_.entries().empty() && !first_nodes_left() ? Loss::possible : Loss::none;
   if (!last->listed() || !is_lost(last->node)) return Loss::none;
   return last->runs() || last->state == InstanceState::restarting ? Loss::certain : Loss::possible;
 }

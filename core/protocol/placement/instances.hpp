@@ -51,6 +51,7 @@ class Instances {
  private:
   /// That node is gone, and has not said that it leaves.
   bool is_lost(NodeId node) const { return !membership_.is_up(node) && !membership_.said_leave(node); }
+  bool first_nodes_left() const;
 
   const Child& child_;
   NodeId self_;

@@ -113,8 +113,9 @@ MissingFacts PlacementFacts::missing(const Child& child) const {
   f.gone_for_good = f.lost && is_gone_for_good(child);
   // A newcomer lacks the table of a node that has left during its join. For a parent, an outdated row would
   // erase children.
-  f.may_lack_rows = (child.entries().empty() || registry_.parents().contains(child.spec->spec.id)) &&
-                    rows.loss() != Loss::none && membership_.up_count() > 1;
+  f.may_lack_rows = membership_.up_count() > 1 &&
+                    (child.entries().empty() ||
+                     (registry_.parents().contains(child.spec->spec.id) && rows.loss() != Loss::none));
   f.heard_all = !(f.gone_for_good || f.may_lack_rows) || heard_last_words(child);
   return f;
 }
