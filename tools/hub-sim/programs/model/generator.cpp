@@ -42,7 +42,9 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
     "full_stop join join.storeless worker.entity", "join join.storeless metadata stop migrate full_stop",
     "call crash call.any call.node call.retry call.client faults.call_memory", "join leave migrate cast publish",
-    "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle"};
+    "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle",
+    "ensure stop successors large_cluster join leave worker.parent faults.pub_loss faults.loss",
+    "ensure stop successors cut_store isolate heal faults.store_refusal faults.store_lock"};
 // clang-format on
 
 class Generator {
@@ -222,8 +224,11 @@ class Generator {
   /// Other children take the id while its messages are on their way.
   void add_successors(std::vector<Step>& steps, int worker) {
     for (int left = between(1, 2); left > 0; --left) {
-      for (const auto* verb : {"stop", "ensure"})
-        if (steps.push_back(step_of(verb, worker, 0)); rng_.chance(0.6)) steps.back().options["awaited"];
+      for (const auto* verb : {"stop", "ensure"}) {
+        auto& step = steps.emplace_back(step_of(verb, worker, 0));
+        if (rng_.chance(0.6)) step.options["awaited"];
+        if (rng_.chance(0.5)) step.options["via"] = std::to_string(between(1, 3));
+      }
       steps.push_back({"wait", {{"ms", pause()}}});
     }
   }
@@ -310,7 +315,8 @@ class Generator {
   sim::Rng rng_;
   const bool has_faults_;
   const std::string theme_ = rng_.pick(kThemes);
-  const int nodes_ = between(1, 3);
+  /// In a large cluster, some members are not needed to confirm a request.
+  const int nodes_ = is_of_theme("large_cluster") ? between(3, 5) : between(1, 3);
   const int workers_ = between(1, 5);
   const int workflows_ = is_of_theme("workflows") || rng_.chance(0.2) ? between(1, 2) : 0;
   std::map<std::string, bool> features_{};
