@@ -23,6 +23,10 @@ std::string timeout_text(CallToken token, const OpenCall& call) {
   return "child '" + call.id + "' did not answer within " + std::to_string(timeout.count()) + " ms";
 }
 
+bool names_a_node(const OpenCall& call) {
+  return call.again && call.again->request.to && call.again->request.to->which == To::Which::node;
+}
+
 }  // namespace
 
 inline CallTable::Added OpenCalls::add(CallToken::Kind kind, std::string_view id, Time deadline, NodeId at) {
@@ -206,7 +210,8 @@ void OpenCalls::on_session_end(NodeId peer, ErrorCode code, bool left) {
       complete(token, code == ErrorCode::node_down ? after_death(token, call, lost) : lost);
     } else if (call.at == peer) {
       call.at = {};  // whoever runs the child now answers
-      find_again(token, call, lost);
+      // A copy for the instance on that node would only fail, and hide that answer.
+      if (!names_a_node(call)) find_again(token, call, lost);
     } else if (call.at && !left) {
       find_again(token, call, lost);
     }
