@@ -25,6 +25,13 @@ void ends_in_time(const Evidence& e, const Action& request) {
             request, " ends after its deadline");
 }
 
+/// Client: until a node has answered, it knows only its seeds.
+bool may_lack_seeds(const Evidence& e, const Action& request) {
+  const auto is_answered = [&](const Action& one) { return one.node == request.node && one.has_succeeded(); };
+  return request.node == "client" && !e.any("call send", is_answered) &&
+         std::ssize(e.actions("leave")) >= e.recorder.program.root.part("cluster").number("nodes");
+}
+
 /// Planned move: without a fault, messages wait and are delivered. Error codes: each has its cause.
 void fails_for_a_cause(const Evidence& e, const Action& request) {
   if (!request.error || request.error->answered || request.step->has("timeout") || e.meets_leave(request))
@@ -55,6 +62,7 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
   const bool needs_store = request.step->has("key") || mark_of(*request.step) == "transactional";
   const bool has_cause = code == worker_crashed ||
                          (code == refused && request.step->has("any") && e.is_replicated) ||
+                         (code == refused && may_lack_seeds(e, request)) ||
                          (code == no_such_child && request.step->has("any") && request.step->has("node")) ||
                          (code == refused && needs_store && !e.remainders[request.worker].is_durable) ||
                          (code == no_reply && std::ranges::count(runs, Ending::dropped, &Run::ending) > 0) ||
