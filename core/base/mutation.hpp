@@ -85,6 +85,7 @@ enum class Mutation : std::uint8_t {
   shadows_stored_entities,  ///< an entity that began without a store goes on beside the stored one
   drops_untaken_signals,    ///< the end of a workflow erases the signals that no step has taken
   registry_file_ends_children,  ///< an old child from a registry file displaces the running one
+  keeps_stopped_rival,          ///< a node that has missed a stop removes the next child with that id
 };
 
 #ifdef PROCESSHUB_MUTATIONS

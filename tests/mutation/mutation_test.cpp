@@ -117,6 +117,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::activates_without_state, "activates_without_state", 0, "hot_swap_join"},
     {Mutation::parent_crashes_alone, "parent_crashes_alone", 0, "family_crashes"},
     {Mutation::orphans_live_on, "orphans_live_on", 0, "family_and_a_cut"},
+    {Mutation::keeps_stopped_rival, "keeps_stopped_rival", 0, "start_overtakes_stop"},
     {Mutation::late_batches_count, "late_batches_count", 400, nullptr, play_bank},
     {Mutation::ignores_leases, "ignores_leases", 400, nullptr, play_bank},
     {Mutation::ends_leases_again, "ends_leases_again", 400, nullptr, play_bank},

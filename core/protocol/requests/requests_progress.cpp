@@ -136,14 +136,7 @@ void Requests::recheck(Op& op, std::size_t& budget) {
 
 /// The newest publication that enough other nodes have.
 std::uint64_t Requests::confirmed() const {
-  constexpr auto kAll = ~std::uint64_t{0};
-  if (mutated(Mutation::answers_too_early)) return kAll;
-  std::vector<std::uint64_t> have;
-  for (const auto peer : membership_.up_peers()) have.push_back(registry_sync_.acknowledged(peer));
-  const auto needed = std::min<std::size_t>(have.size(), ctx_.config.spec_copies);
-  if (needed == 0) return kAll;
-  std::sort(have.rbegin(), have.rend());
-  return have[needed - 1];
+  return registry_sync_.acknowledged_by(mutated(Mutation::answers_too_early) ? 0 : ctx_.config.spec_copies);
 }
 
 /// Of a change of a durable child the store has one, too.

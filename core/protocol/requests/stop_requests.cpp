@@ -291,8 +291,8 @@ void StopRequests::on_published(Op& op) const {
 }
 
 bool StopRequests::awaits_members(const Op& op) const {
-  const auto lacks_it = [&](NodeId peer) { return registry_sync_.acknowledged(peer) < op.publication; };
-  return op.stop.awaits_members_until != kNever && std::ranges::any_of(membership_.up_peers(), lacks_it);
+  return op.stop.awaits_members_until != kNever &&
+         registry_sync_.acknowledged_by(membership_.up_count()) < op.publication;
 }
 
 bool StopRequests::ends_wait(Op& op) {

@@ -65,10 +65,20 @@ void RegistrySync::take_specs(const std::vector<SpecPtr>& specs, bool pulled) {
 /// One of two children with this id may have been stopped before the other was started, in a publication that
 /// has not arrived. The origin of the later child knows of that stop, and no loser is removed during a pull.
 void RegistrySync::pull_from_origins(std::string_view id) {
+  if (mutated(Mutation::keeps_stopped_rival)) return;
   for (const auto slot : registry_.all_of(id))
     if (const auto origin = registry_.at(slot)->uid.origin;
         origin != ctx_.self() && membership_.is_up(origin))
       pull(origin, false);
+}
+
+std::uint64_t RegistrySync::acknowledged_by(std::size_t peers) const {
+  std::vector<std::uint64_t> latest;
+  for (const auto peer : membership_.up_peers()) latest.push_back(acknowledged(peer));
+  const auto needed = std::min(latest.size(), peers);
+  if (needed == 0) return ~std::uint64_t{0};
+  std::sort(latest.rbegin(), latest.rend());
+  return latest[needed - 1];
 }
 
 void RegistrySync::take_values(const std::vector<UidValue>& values) {

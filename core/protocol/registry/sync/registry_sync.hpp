@@ -97,6 +97,8 @@ class RegistrySync {
   bool tables_current() { return tables_.all_current(); }
   void on_member_up(NodeId peer) { tables_.question(peer); }
   std::uint64_t acknowledged(NodeId peer) const { return acks_.acknowledged(peer); }
+  /// The last publication that this many peers have acknowledged, or all of them if fewer are up.
+  std::uint64_t acknowledged_by(std::size_t peers) const;
   /// The peer has this publication, and its rows are here as far as it had written them then.
   bool has_rows_after(NodeId peer, std::uint64_t publication) {
     return acknowledged(peer) >= publication && registry_.table_version(peer) >= acks_.table_version(peer);
