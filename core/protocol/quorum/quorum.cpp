@@ -333,6 +333,7 @@ void Quorum::tick() {
   }));
   if (ctx_.now >= probe_due_) {
     probe_due_ = ctx_.now + plan_.lease / 4;
+    switches_ = 0;
     for (const auto& [node, peer] : peers_) probe(node);
   }
   check();

@@ -168,6 +168,7 @@ class Quorum : private SeatVoteEvents {
   bool waits_ = true;  ///< for an agreement, an answer, or time to pass
   Time turns_until_{Time::min()};
   Time probe_due_{};
+  unsigned switches_ = 0;  ///< to another sequence of rolls, since the last probes
 };
 
 }  // namespace processhub::protocol

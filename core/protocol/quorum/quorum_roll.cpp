@@ -248,7 +248,10 @@ void Quorum::on(NodeId from, const RollNews& m) {
     if (peer->second.seats) peer->second.seats = m.roll.digest();
   }
   if (roll_.digest() != before) {
-    tell();
+    // Stored and running sequences can displace each other in a circle. If each change went to all peers, the
+    // messages would multiply without end. The next probes spread the last change.
+    constexpr unsigned kSwitchesPerProbe = 2;
+    if (roll_.root == root_before || ++switches_ <= kSwitchesPerProbe) tell();
     check();
   } else if (m.roll.digest() != before && peer != peers_.end()) {
     tell_seats(from);
