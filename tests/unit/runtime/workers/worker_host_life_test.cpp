@@ -236,9 +236,15 @@ TEST_CASE("100,000 workers start and stop") {
   start.spec = processhub::counted(
       protocol::SpecRecord{{}, protocol::SharedSpec(ChildSpec{.id = "many", .type = "ender"})});
   for (start.serial = 1; start.serial <= kWorkers; ++start.serial) t.host->start(start);
-  CHECK(eventually([&] { return t.events.ups() == kWorkers; }));
+  // The deadline is for progress, because the whole takes much longer under a sanitizer.
+  constexpr std::uint64_t kStep = 10'000;
+  for (auto goal = kStep; goal <= kWorkers; goal += kStep)
+    REQUIRE(eventually([&] { return t.events.ups() >= goal; }));
   for (std::uint64_t serial = 1; serial <= kWorkers; ++serial) t.host->stop(serial, StopReason::shutdown);
-  CHECK(eventually([&] { return t.events.downs() == kWorkers; }));
+  for (auto goal = kStep; goal <= kWorkers; goal += kStep)
+    REQUIRE(eventually([&] { return t.events.downs() >= goal; }));
+  CHECK(t.events.ups() == kWorkers);
+  CHECK(t.events.downs() == kWorkers);
   CHECK(t.log->count("stop:shutdown") == kWorkers);
 }
 
