@@ -40,7 +40,8 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "call task sleep successors ensure.ordinary crash",
     "join leave migrate put cluster.old join.old worker.state",
     "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
-    "full_stop join join.storeless worker.entity", "join join.storeless metadata stop migrate full_stop",
+    "full_stop join join.storeless worker.entity calls_after_full_stop",
+    "join join.storeless metadata stop migrate full_stop",
     "call crash call.any call.node call.retry call.client faults.call_memory", "join leave migrate cast publish",
     "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle",
     "ensure stop successors large_cluster join leave worker.parent faults.pub_loss faults.loss",
@@ -63,6 +64,7 @@ class Generator {
     for (int left = between(5, 30); left > 0; --left) {
       if (workflows_ > 0 && rng_.chance(0.6)) steps.push_back(step_for_flow());
       if (has_faults_ && rng_.chance(0.15)) steps.push_back(outside_step(pick(kFaultSteps)));
+      if (steps.back().is("full_stop") && is_of_theme("calls_after_full_stop")) call_all_workers(steps);
       add_burst(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
     }
@@ -219,6 +221,12 @@ class Generator {
       next.options["via"] = first.text("via");
       if (first.has("at_home")) next.options["at_home"];
     }
+  }
+
+  /// The answers come from the nodes that are back, which may all lack a store.
+  void call_all_workers(std::vector<Step>& steps) {
+    for (int worker = 0; worker < workers_; ++worker)
+      steps.emplace_back(step_of("call", worker, 0)).options["awaited"];
   }
 
   /// Other children take the id while its messages are on their way.
