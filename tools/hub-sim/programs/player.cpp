@@ -225,10 +225,11 @@ class Player {
   }
 
   /// Until nothing happens meanwhile. An entity may refuse calls for ten seconds after it has made no
-  /// progress.
+  /// progress. A worker with queued messages that throw fails after each restart, and each failure can cost a
+  /// call's timeout here.
   std::vector<Remainder> collect() {
     std::string problem = "the workers keep running";
-    for (const auto limit = recorder_.clock() + 120s; recorder_.clock() < limit;) {
+    for (const auto limit = recorder_.clock() + 600s; recorder_.clock() < limit;) {
       await_silence();
       const auto before = events();
       std::vector<Remainder> all;
