@@ -39,7 +39,7 @@ struct Mixed {
   }
   static ClusterOptions options(const std::string& registry_file) {
     ClusterOptions out{.classes = std::make_shared<UserClasses>(), .store = true};
-    out.classes->types.add<Plain>("plain").entity<Tally>("tally", {.durable = true});
+    out.classes->types.add<Plain>("plain").add<Tally>("total").entity<Tally>("tally", {.durable = true});
     out.config.registry_file = registry_file;
     return out;
   }
@@ -90,6 +90,22 @@ TEST_CASE("node without a store: it never shadows a stored entity") {
   mixed.cluster.restart("b");
   mixed.cluster.run_for(3s);
   CHECK(add(5) == 105);
+}
+
+TEST_CASE("node without a store: it retries a call to a durable child that it began before joining") {
+  Mixed mixed;
+  auto& cluster = mixed.cluster;
+  mixed.await(cluster.start("b", {{.id = "total", .type = "total", .durable = true}}));
+  mixed.await(cluster.migrate("b", "total", "c"));
+  cluster.store()->cut_off.insert("c");  // so that the call stays open
+  cluster.omit_store("d");
+  cluster.add_node("d", {"a", "b", "c"});
+  const auto& call = cluster.call("d", "total", "add", encode(counter_messages::Add{1}), 20s);
+  cluster.run_for(500ms);
+  REQUIRE((mixed.lists("d", "total") && !call.done()));
+  cluster.crash("c");
+  mixed.await(call);
+  CHECK(decode<std::int64_t>(call.answer).value() == 1);
 }
 
 TEST_CASE("node without a store: it keeps the restored children of a durable parent that it cannot know") {

@@ -24,6 +24,14 @@ bool is_too_old(const ClientSession& session, const ChildMessage& message) {
   return !session.takes_keys_and_queries() &&
          (message.key || message.kind() == MessageKind::keyed || message.kind() == MessageKind::find);
 }
+
+/// A node without a store may pass a call to a durable child, so a call that will be retried has a number
+/// there too, unless the node may be too old to decode it.
+bool needs_number(const ClientSession& session, const ClientRequest& request) {
+  if (request.kind != ClientRequest::Kind::call) return false;
+  if (request.retry) return session.has_store() || session.takes_keys_and_queries();
+  return session.has_store() && !request.to;
+}
 }  // namespace
 
 Result<void> check_size(std::size_t bytes, const Gateway& to) {
@@ -125,8 +133,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   if (is_too_old(link.session, request.content))
     return give_up(request, refusal_by_older_node(link.session.node(), request.content.key != nullptr));
   const auto number = ++last_number_;
-  if (request.kind == ClientRequest::Kind::call && link.session.has_store() && (!request.to || request.retry))
-    this->number(request);
+  if (needs_number(link.session, request)) this->number(request);
   auto again = request.retry || request.number ? std::make_unique<ClientRequest>(request) : nullptr;
   bool sent = false;
   if (request.kind == ClientRequest::Kind::subscribe) {

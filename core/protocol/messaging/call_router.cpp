@@ -44,18 +44,20 @@ void CallRouter::on(event::SendMessage&& call) {
   const auto deadline = ctx_.now + call.timeout;
   request.token = calls_.open(request.id, deadline, std::move(call.answer)).value();
   const bool retry = call.retry;
-  if (is_handled_once(request, retry)) request.number = calls_.new_number(retry);
-  if (retry || request.number) calls_.repeat(request, retry || calls_.is_durable_child(request.id));
+  if (retry || is_handled_once(request, false)) {  // a later attempt may meet a durable child with that id
+    request.number = calls_.new_number(retry);
+    calls_.repeat(request, retry || calls_.is_durable_child(request.id));
+  }
   route(std::move(request), deadline);
 }
 
-/// Durable children deduplicate calls, and an unknown child may be durable. A call to a chosen instance is
-/// repeated only with `retry`.
+/// Durable children deduplicate calls, and an unknown child may be durable: a node without a store learns of
+/// those by joining. A call to a chosen instance is repeated only with `retry`.
 bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
   if (request.to && !retry) return false;
   if (request.key) return true;
   const auto* child = registry_.winner(request.id);
-  if (child == nullptr) return durables_.on() || calls_.is_durable(request.id);
+  if (child == nullptr) return durables_.on() || !membership_.joined() || calls_.is_durable(request.id);
   return child->durable() || request.kind() == MessageKind::send;
 }
 
@@ -166,6 +168,9 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
   const NodeId origin = request.origin;
   if (origin == ctx_.self()) request.origin = {};  // the receiver knows who sends
   if ((request.caller || request.trace) && !identifies_callers(to)) drop_extension(request);
+  // An older node without a store has no use for a number, and may be too old to decode it.
+  if (request.number && !durables_.on() && !identifies_callers(to) && durables_.lacks_store(to))
+    request.number = nullptr;
   const bool sent = links_.give(to, request, Sending::in_flow(hash64(request.id)));
   request.origin = origin;
   if (!sent) {

@@ -42,6 +42,7 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
     "full_stop join join.storeless worker.entity calls_after_full_stop",
     "join join.storeless metadata stop migrate full_stop",
+    "join join.storeless call task sleep call.retry call.client isolate heal crash",
     "call crash call.any call.node call.retry call.client faults.call_memory", "join leave migrate cast publish",
     "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle",
     "ensure stop successors large_cluster join leave worker.parent faults.pub_loss faults.loss",
