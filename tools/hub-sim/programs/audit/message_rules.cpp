@@ -230,6 +230,24 @@ std::optional<Moment> place_of(const Evidence& e, const Action& message, int wor
   return {};
 }
 
+/// Planned move: each change of the members can move a dormant entity.
+std::ptrdiff_t moves_between(const Evidence& e, int worker, Moment since, Moment until) {
+  const auto margin = e.with_slack(100ms);
+  const auto is_active = [&](const Object& one) {
+    return one.worker == worker && one.began <= since && one.ended > since;
+  };
+  const auto moves = std::ranges::count_if(e.history.objects, [&](const Object& one) {
+    return one.worker == worker && one.stop_reason == StopReason::move && one.ended + margin > since &&
+           one.began < until && one.stopped < until + margin;
+  });
+  if (!e.recorder.workers[worker]->has("entity") || std::ranges::any_of(e.history.objects, is_active))
+    return moves;
+  const auto is_recent = [&](const Action* one) {
+    return one->issued + margin > since && one->issued < until;
+  };
+  return std::max(moves, std::ranges::count_if(e.actions("join leave drain undrain"), is_recent));
+}
+
 /// Messages, Order; Topics; Sending. The sender of a sent message is a durable worker, wherever it runs.
 void in_order(const Evidence& e, std::string_view verbs, int worker) {
   std::map<std::string, std::pair<Moment, const Action*>> latest;
@@ -252,13 +270,8 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
     const auto [before, earlier] = std::exchange(latest[sender], {*place, message});
     if (*place > before) continue;
     // Planned move: order can break if the child moves twice before it has handled a message.
-    const auto moves = std::ranges::count_if(
-        e.history.objects, [&, since = earlier->issued, until = before](const Object& one) {
-          return one.worker == worker && one.stop_reason == StopReason::move &&
-                 one.ended + e.with_slack(100ms) > since && one.began < until &&
-                 one.stopped < until + e.with_slack(100ms);
-        });
-    require(!is_stored && moves >= 2, "in_order", *message, " overtakes ", *earlier);
+    require(!is_stored && moves_between(e, worker, earlier->issued, before) >= 2, "in_order", *message,
+            " overtakes ", *earlier);
   }
 }
 
