@@ -78,7 +78,6 @@ struct Operation {
     Time began{};
     std::vector<std::size_t> unpolled{};  ///< items that wait for a poll of the store
     SmallVector<NodeId, 2> witnesses{};   ///< whose rows the items in transit wait for
-    Time awaits_members_until{kNever};    ///< kNever: it does not wait for them
     Family family{};
     StopResult result{};
   };
@@ -101,12 +100,13 @@ struct Operation {
   Uid changed{};    ///< of a change
   TextSet seen{};   ///< ids that were met
   std::vector<Item> items{};
-  UidIndex index{};               ///< the item of a child
-  bool begun = false;             ///< all items exist
-  bool late = false;              ///< the deadline has passed
-  std::size_t open = 0;           ///< items that are not done
-  std::size_t failed = 0;         ///< items with an error
-  std::uint64_t publication = 0;  ///< what must be confirmed; 0: not flushed yet
+  UidIndex index{};                   ///< the item of a child
+  bool begun = false;                 ///< all items exist
+  bool late = false;                  ///< the deadline has passed
+  std::size_t open = 0;               ///< items that are not done
+  std::size_t failed = 0;             ///< items with an error
+  std::uint64_t publication = 0;      ///< what must be confirmed; 0: not flushed yet
+  Time awaits_members_until{kNever};  ///< kNever: only `spec_copies` nodes must confirm it
   Passes pass{};
 };
 

@@ -99,6 +99,8 @@ class Requests {
   void on_starting_removed(Op& op, std::size_t item);
   std::uint64_t confirmed() const;
   bool copies_confirmed(const Op& op) const;
+  void publish(Op& op);
+  bool awaits_members(const Op& op) const;
   void let_go(Op& op);
   void recheck(Op& op, std::size_t& budget);
   bool time_out(Op& op, std::size_t& budget);

@@ -144,6 +144,21 @@ bool Requests::copies_confirmed(const Op& op) const {
   return confirmed() >= op.publication && !durables_.is_editing(op.changed);
 }
 
+/// A member that has missed a start would answer a call with `no_such_child`. One that has missed a stop
+/// would answer an `ensure` with the stopped child. So both wait briefly for all members: one that has lost
+/// the publication notices that with the next heartbeat.
+void Requests::publish(Op& op) {
+  op.publication = registry_sync_.flush_specs();
+  const auto is_new = [](const Op::Item& item) { return item.uid && !item.followed; };
+  if (op.kind == Kind::stop ? op.token != 0 : op.kind == Kind::start && std::ranges::any_of(op.items, is_new))
+    op.awaits_members_until = ctx_.now + 2 * ctx_.config.heartbeat_interval;
+}
+
+bool Requests::awaits_members(const Op& op) const {
+  return op.awaits_members_until != kNever && !mutated(Mutation::answers_too_early) &&
+         registry_sync_.acknowledged_by(membership_.up_count()) < op.publication;
+}
+
 /// The deadline passed: each child that did not get done is undone, so that a late start message finds
 /// nothing to start. The others stay, and so does a durable one: it may have answered somebody.
 bool Requests::time_out(Op& op, std::size_t& budget) {
@@ -295,11 +310,8 @@ bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
   }
   let_go(op);
   recheck(op, budget);
-  if (op.publication == 0) {
-    op.publication = registry_sync_.flush_specs();
-    if (op.kind == Kind::stop) stops_.on_published(op);
-  }
-  if (!op.late && (op.open > 0 || !copies_confirmed(op) || stops_.awaits_members(op)))
+  if (op.publication == 0) publish(op);
+  if (!op.late && (op.open > 0 || !copies_confirmed(op) || awaits_members(op)))
     return op.pass.rechecked >= op.items.size();
   if (!roll_back(op, budget) || !tell(id, op, budget)) return false;
   finish(id, op);
@@ -329,6 +341,10 @@ void Requests::tick() {
   stops_.tick();
   for (auto& [id, op] : open_.all) {
     if (op.start.answer_until != Op::kNoAnswer && ctx_.now >= op.start.answer_until) on_load_told(id);
+    if (ctx_.now >= op.awaits_members_until) {
+      op.awaits_members_until = kNever;
+      open_.touched.push_back(id);
+    }
     if (op.late || ctx_.now < op.deadline) continue;
     op.late = true;
     open_.touched.push_back(id);
@@ -339,7 +355,7 @@ Time Requests::next_deadline() const {
   if (!open_.touched.empty()) return Time::zero();
   Time due = kNever;
   for (const auto& [id, op] : open_.all) {
-    due = std::min({due, op.deadline, op.stop.awaits_members_until});
+    due = std::min({due, op.deadline, op.awaits_members_until});
     if (op.start.answer_until != Op::kNoAnswer) due = std::min(due, op.start.answer_until);
   }
   return due;

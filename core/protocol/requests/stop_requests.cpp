@@ -285,21 +285,7 @@ void StopRequests::end_item(Op& op, std::size_t item) {
     op.release(up->second);
 }
 
-/// A member that has lost the publication notices that with the next heartbeat.
-void StopRequests::on_published(Op& op) const {
-  if (op.token != 0) op.stop.awaits_members_until = ctx_.now + 2 * ctx_.config.heartbeat_interval;
-}
-
-bool StopRequests::awaits_members(const Op& op) const {
-  return op.stop.awaits_members_until != kNever &&
-         registry_sync_.acknowledged_by(membership_.up_count()) < op.publication;
-}
-
 bool StopRequests::ends_wait(Op& op) {
-  if (ctx_.now >= op.stop.awaits_members_until) {
-    op.stop.awaits_members_until = kNever;
-    return true;
-  }
   auto& parents = op.stop.family.behind_others;
   for (; !parents.empty() && !op.late && !has_stopping_children(op.id_of(parents.back())); parents.pop_back())
     op.release(parents.back());

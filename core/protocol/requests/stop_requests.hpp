@@ -59,10 +59,6 @@ class StopRequests {
   }
   void tick();
   void on_looked_for();
-  void on_published(Op& op) const;
-  /// A member that still lists a stopped child would answer an `ensure` with it. So the stop waits briefly
-  /// for all members, and not only for `spec_copies` of them.
-  bool awaits_members(const Op& op) const;
   /// Checks the other stops, the witnesses and the poll that this stop waits for. True: it can go on.
   bool ends_wait(Op& op);
 
