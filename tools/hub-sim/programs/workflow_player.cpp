@@ -63,8 +63,11 @@ void WorkflowPlayer::finish(const std::string& node) {
     const auto posted = world_.ask<std::vector<std::string>>(node, ledger_id(workflow), PostLabel());
     if (!posted) throw Finding{"workflow_ends", ledger_id(workflow) + ": " + posted.error().message};
     outcome.posted = *posted;
-    for (const auto& dead : world_.stored_messages(node, true))
-      if (dead.receiver == workflow_id(workflow) && dead.message.ends_with("signal")) ++outcome.dead_signals;
+    for (const auto& dead : world_.stored_messages(node, true)) {
+      if (dead.receiver != workflow_id(workflow)) continue;
+      if (dead.message.ends_with("signal")) ++outcome.dead_signals;
+      if (dead.message == "begin_flow") outcome.has_dead_input = true;
+    }
     if (auto finding = recorder_.read(
             [&](const History& all) { return audit_workflow(recorder_, all, workflow, outcome); }))
       throw *finding;

@@ -106,6 +106,8 @@ std::optional<Finding> audit_workflow(const Recorder& recorder, const History& h
   signal_is_taken(evidence);
   for (const auto* cancel : evidence.actions("cancel_workflow"))
     if (evidence.is_calm && cancel->has_succeeded()) cancel_counts(evidence, *cancel);
+  // Sending: the death of the receiver's node is a failed attempt, so a sent input can become a dead letter.
+  if (!evidence.is_calm && outcome.has_dead_input) return {};
   for (const auto* result : evidence.actions("result"))
     for (const auto* begin : evidence.actions("begin"))
       require(!result->error || result->error->code != ErrorCode::no_such_child || !begin->has_succeeded() ||

@@ -117,6 +117,7 @@ struct Outcome {
   std::vector<std::string> path{};    ///< its output
   std::vector<std::string> posted{};  ///< the labels that its ledger has got
   std::size_t dead_signals = 0;
+  bool has_dead_input = false;
 };
 
 /// A broken rule.
