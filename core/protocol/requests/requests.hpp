@@ -35,6 +35,7 @@ class Requests {
   /// Called for every change of a child that an open request waits for.
   void on_child_changed(Child& child);
   void on_child_going(const Child& child) { stops_.on_child_going(child); }
+  void on_joined() { stops_.on_joined(); }
   /// This node is stopping children that end with a crash of this parent.
   bool stops_dependents_of(const std::string& parent) const;
   /// Whether a request waits for this child.

@@ -46,6 +46,22 @@ bool StopRequests::has_stopping_children(const std::string& parent) {
   return found != stopping_.end() && !drop_stopped(found->second.children);
 }
 
+void StopRequests::on_joined() {
+  if (std::exchange(has_joined_, true)) return;
+  Stopping strangers{.last_removal = ctx_.now};
+  for (Slot slot = 0; slot < registry_.slot_end(); ++slot)
+    if (const auto* child = registry_.at(slot);
+        child != nullptr && !child->spec && registry_.seen().contains(child->uid))
+      strangers.children.push_back(child->uid);
+  if (!strangers.children.empty()) stopping_[""] = std::move(strangers);
+}
+
+/// The node of a durable parent cannot hold its worker back, which ends when a save finds the record erased.
+/// So its stop also waits for children whose parent is unknown.
+bool StopRequests::awaits_children(const Op& op, std::size_t item) {
+  return has_stopping_children(op.id_of(item)) || (op.items[item].is_durable && holds_back(""));
+}
+
 void StopRequests::tick() {
   if (ctx_.now < next_purge_) return;
   next_purge_ = ctx_.now + std::chrono::milliseconds(100);
@@ -123,7 +139,7 @@ void StopRequests::begin_stop(std::uint32_t id, Op& op, const std::string& child
     const bool met = op.index.contains(child->uid);
     const auto at = add_stop(id, op, *child);
     if (met || op.items[at].followed) continue;
-    if (registry_.parents().empty() && !has_stopping_children(child_id)) {
+    if (registry_.parents().empty() && !awaits_children(op, at)) {
       remove(op, at, *child);
     } else {
       op.stop.family.below[at] = 1;
@@ -140,7 +156,7 @@ void StopRequests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) 
     family.todo.pop_back();
     const auto slots = registry_.children_of(op.id_of(at), from, budget);
     if (slots.empty()) {
-      has_stopping_children(op.id_of(at)) ? family.behind_others.push_back(at) : op.release(at);
+      awaits_children(op, at) ? family.behind_others.push_back(at) : op.release(at);
       --budget;
       continue;
     }
@@ -287,7 +303,7 @@ void StopRequests::end_item(Op& op, std::size_t item) {
 
 bool StopRequests::ends_wait(Op& op) {
   auto& parents = op.stop.family.behind_others;
-  for (; !parents.empty() && !op.late && !has_stopping_children(op.id_of(parents.back())); parents.pop_back())
+  for (; !parents.empty() && !op.late && !awaits_children(op, parents.back()); parents.pop_back())
     op.release(parents.back());
   if (!op.stop.family.ready.empty()) return true;
   const auto has_reported = [&](NodeId node) {

@@ -57,6 +57,8 @@ class StopRequests {
     return has_stopping_children(parent) &&
            ctx_.now - stopping_.at(parent).last_removal < ctx_.config.shutdown_timeout;
   }
+  /// Notes the removed children that still run. This node never learns whose children they are.
+  void on_joined();
   void tick();
   void on_looked_for();
   /// Checks the other stops, the witnesses and the poll that this stop waits for. True: it can go on.
@@ -70,6 +72,7 @@ class StopRequests {
   void end_item(Op& op, std::size_t item);
   void stop_missing(Op& op, std::size_t item);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
+  bool awaits_children(const Op& op, std::size_t item);
   bool stopped_everywhere(const Child& child) const;
   /// True: none is left.
   bool drop_stopped(std::list<Uid>& children);
@@ -88,7 +91,8 @@ class StopRequests {
     std::list<Uid> children{};
     Time last_removal{};
   };
-  std::map<std::string, Stopping> stopping_{};  ///< by parent
+  std::map<std::string, Stopping> stopping_{};  ///< by parent; "": unknown
+  bool has_joined_ = false;
   Time next_purge_{};
 };
 
