@@ -69,6 +69,7 @@ class Generator {
       add_burst(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
     }
+    if (has_faults_ && is_of_theme("calls_after_full_stop") && rng_.chance(0.5)) restart_without_store(steps);
     return Program::parse(Program{{.body = std::move(steps)}}.str()).value();
   }
 
@@ -228,6 +229,13 @@ class Generator {
   void call_all_workers(std::vector<Step>& steps) {
     for (int worker = 0; worker < workers_; ++worker)
       steps.emplace_back(step_of("call", worker, 0)).options["awaited"];
+  }
+
+  /// It ends the program, because later faults would remove the entities that this node cannot save.
+  void restart_without_store(std::vector<Step>& steps) {
+    steps.push_back({"join", {{"storeless", ""}}});
+    steps.push_back({"full_stop", {{"via", "11"}}});  // the last of up to four members
+    call_all_workers(steps);
   }
 
   /// Other children take the id while its messages are on their way.
