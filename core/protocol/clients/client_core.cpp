@@ -62,6 +62,7 @@ void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
   while (!later_.empty() && later_.begin()->first <= now_)
     route(std::move(later_.extract(later_.begin()).mapped()));
   ask_for_members();
+  ask_leaving_nodes_again();
   flush();
   retire_links();
 }

@@ -82,8 +82,9 @@ class ClientCore {
     Time heard_until{};     ///< of a retiring one: so long it is kept for its topics, if there is no other
     bool one_way = false;   ///< since all was confirmed, it has carried a message that gets no answer
     NodeSilence silence{};
-    Time greeted{};             ///< when its node's hello came
-    bool tells_topics = false;  ///< its node has been sent all patterns
+    Time greeted{};               ///< when its node's hello came
+    bool tells_topics = false;    ///< its node has been sent all patterns
+    bool has_last_calls = false;  ///< it retires, and its last calls are still open
   };
   using Open = ClientCalls::Open;
   using Way = ChildRoutes::Way;
@@ -115,7 +116,10 @@ class ClientCore {
   void connect(const std::string& endpoint);
   void try_next();
   bool linked(const std::string& endpoint) const;
+  bool lacks_gateway() const { return gateway_ == 0 && !over_ && !one_node_; }
   void ask_for_members();
+  void ask_leaving_nodes_again();
+  void request_members(LinkId id);
   void on_members(const Bytes& body);
   void retire_links();
   void take_replies(LinkId id);

@@ -40,8 +40,8 @@ void ClientCore::choose_gateway() {
   if (chosen == gateway_) return;
   const auto former = std::exchange(gateway_, chosen);
   // A node that leaves may be the only one that knows who has just joined.
-  members_request_ = chosen == 0 && !over_ && !one_node_ && open_session(former) ? ++last_number_ : 0;
-  if (members_request_ != 0) links_.at(former).session.request({members_request_, "nodes", {}});
+  members_request_ = 0;
+  if (lacks_gateway() && open_session(former)) request_members(former);
   members_due_ = {};
   tell_gateway();
   subscribe_at_gateway();
@@ -105,8 +105,12 @@ void ClientCore::ask_for_members() {
   if (gateway_ == 0 || one_node_ || now_ < members_due_) return;
   members_due_ = now_ + (idle ? kMembersWhileIdle : kMembersAgain);
   if (members_request_ != 0) return;  // on a slow line each answer would be that of an older question
+  request_members(gateway_);
+}
+
+void ClientCore::request_members(LinkId id) {
   members_request_ = ++last_number_;
-  links_.at(gateway_).session.request({members_request_, "nodes", {}});
+  links_.at(id).session.request({members_request_, "nodes", {}});
 }
 
 void ClientCore::on_members(const Bytes& body) {
@@ -136,6 +140,7 @@ void ClientCore::retire(LinkId id) {
   addresses_.bar(link.endpoint, link.heard_until);
   members_due_ = {};
   ways_.each_under_way(id, [this](const std::string& child, Way& way) { drain(child, way, 0); });
+  link.has_last_calls = calls_.any_on(id);
 }
 
 void ClientCore::drain(const std::string& child, Way& way, LinkId next) {
@@ -164,6 +169,17 @@ void ClientCore::end_drain(const std::string& child, std::uint64_t number) {
   ways_.end_drain(child, *way);
   if (usable(way->next)) way->link = std::exchange(way->next, 0);
   for (auto& request : std::exchange(way->held, {})) route(std::move(request));
+}
+
+/// While a leaving node has answered the last calls, the other nodes that the client knows may have left too.
+void ClientCore::ask_leaving_nodes_again() {
+  for (auto& [id, link] : links_) {
+    if (!link.has_last_calls || calls_.any_on(id)) continue;
+    link.has_last_calls = false;
+    if (!lacks_gateway()) continue;
+    link.heard_until = now_ + kRetired;
+    request_members(id);
+  }
 }
 
 /// A link to a node that leaves is given up when all that went over it is answered.
