@@ -10,37 +10,27 @@
 
 namespace processhub::protocol {
 
-/// Tables may be behind within a view. They are enough as long as nobody else could take itself for the one
-/// to be active: who owns a child follows from the view. But not all may know of a wish yet, and a first node
-/// may have started it late. Then all are asked, are sent the wish, and report if they were quicker.
+/// Tables may be behind within a view. They are enough if the node that ran the child last can say where it
+/// went. Otherwise all are asked, are sent the wish for its place, and report if they were quicker.
 bool Placement::must_ask_all(const Child& child) const {
   if (!child.spec) return false;
-  const auto rows = instances(child);
-  const bool wished = child.value->placement || child.value->placed.version > 0;
-  if (!roles_.replicated(child)) {
-    // Whoever was to have its state has let it go, to a place that need not be known here yet.
-    const auto* local = supervisor_.find(child.uid);
-    if (local != nullptr && local->state == LocalState::frozen) return true;
-    LastRunFacts f;
-    const auto* last = child.entry_of(rows.last_runner());
-    f.known = last != nullptr;
-    if (last != nullptr)
-      f.up = membership_.is_up(last->node), f.listed = last->listed(), f.epoch = last->epoch;
-    f.highest = child.highest_epoch();
-    f.ran_here = rows.own() != nullptr;
-    return wished || may_be_missed(f);
+  if (roles_.replicated(child)) {
+    // The owners can change within a view, so any replica may have become active unseen.
+    return roles_.one_active(child) &&
+           (roles_.at_start(child, child.owners()) == Role::active || roles_.takes_role(child));
   }
-  // Of two that a network partition has left active, one gives its role away, and the other may yet have to
-  // end.
-  const bool to_be_active =
-      roles_.at_start(child, child.owners()) == Role::active || roles_.takes_role(child);
-  if (!roles_.one_active(child) || !to_be_active) return false;
-  // With a state the role also goes to one that owned the child when it was asked for.
-  if (roles_.hand_over(child)) return true;
-  const auto& first = child.spec->first;
-  return wished || std::any_of(first.begin(), first.end(), [&](NodeId f) {
-           return f != ctx_.self() && membership_.is_up(f) && child.entry_of(f) == nullptr;
-         });
+  // Whoever was to have its state has let it go, to a place that need not be known here yet.
+  const auto* local = supervisor_.find(child.uid);
+  if (local != nullptr && local->state == LocalState::frozen) return true;
+  const auto rows = instances(child);
+  LastRunFacts f;
+  const auto* last = child.entry_of(rows.last_runner());
+  f.known = last != nullptr;
+  if (last != nullptr) f.up = membership_.is_up(last->node), f.listed = last->listed(), f.epoch = last->epoch;
+  f.highest = child.highest_epoch();
+  f.ran_here = rows.own() != nullptr;
+  const bool wished = child.value->placement || child.value->placed.version > 0;
+  return wished || may_be_missed(f);
 }
 
 /// Who ran a child last knows where it went, though that node's row may have been missed here.
