@@ -337,8 +337,10 @@ void CallRouter::tell_every_instance(const Child& child, const CallRequest& requ
 bool CallRouter::route_to_instance(CallRequest& request, Time until) {
   const auto* child = registry_.winner(request.id);
   const auto* to = child != nullptr ? recipients_.named(*request.to, *child) : nullptr;
-  // A passive instance of a durable child only reads, and no cast is meant for that.
-  if (to != nullptr && to->role == Role::passive && request.token == 0 && child->durable()) {
+  // A passive instance of a durable child only reads. No cast is meant for that, and only the active instance
+  // knows the answer to a call that it has handled before.
+  const bool is_retry = request.number && request.number->again && request.to->which == To::Which::any;
+  if (to != nullptr && to->role == Role::passive && (request.token == 0 || is_retry) && child->durable()) {
     request.to = nullptr;
     return false;
   }
