@@ -45,6 +45,10 @@ void SafetyChecks::on_effect(const SimNode& node, const Effect& effect) {
       cluster_.report("I4",
                       fmt::format("{} stops worker {} that it never started", node.id().str(), stop->serial));
     }
+    node.workers().each([&](const Activation& one, bool) {
+      if (one.serial == stop->serial && one.role == Role::passive)
+        promoted_among_[{node.id(), one.uid}] = node.view().members;
+    });
   }
 }
 
@@ -71,7 +75,12 @@ void SafetyChecks::on_start_worker(const SimNode& node, const effect::StartWorke
   check_generation(node, start);
   hooks_.on_start_worker(node, start);
   // A restart in place is the instance that was there already, perhaps one that a healed cut has yet to end.
-  if (start.role == Role::active && start.reason != StartReason::restart) check_agreed_view(node, start);
+  if (start.role != Role::active || start.reason == StartReason::restart) return;
+  // A durable replica is promoted by a restart in place, and the cut may heal while its passive worker stops.
+  const auto among = promoted_among_.extract({node.id(), start.uid});
+  if (among && start.generation.restarts > 0 && !std::ranges::includes(among.mapped(), node.view().members))
+    return;
+  check_agreed_view(node, start);
 }
 
 /// So is a prepared worker that is told to run, or a frozen one that goes on.

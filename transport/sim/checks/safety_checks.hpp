@@ -76,6 +76,8 @@ class SafetyChecks : public ClusterObserver {
   std::set<std::tuple<NodeId, std::uint64_t, Generation>> merged_{};
   std::map<std::pair<Uid, Generation>, std::pair<NodeId, std::uint64_t>>
       generations_{};  ///< to node and serial
+  /// The view in which a node last stopped its passive instance of a child.
+  std::map<std::pair<NodeId, Uid>, std::vector<NodeId>> promoted_among_{};
   HookChecks hooks_;
   QuorumChecks quorum_;
   std::vector<Acknowledged> acknowledged_{};
