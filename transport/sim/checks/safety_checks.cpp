@@ -78,9 +78,7 @@ void SafetyChecks::on_start_worker(const SimNode& node, const effect::StartWorke
   if (start.role != Role::active || start.reason == StartReason::restart) return;
   // A durable replica is promoted by a restart in place, and the cut may heal while its passive worker stops.
   const auto among = promoted_among_.extract({node.id(), start.uid});
-  if (among && start.generation.restarts > 0 && !std::ranges::includes(among.mapped(), node.view().members))
-    return;
-  check_agreed_view(node, start);
+  check_agreed_view(node, start, {}, among && start.generation.restarts > 0 ? &among.mapped() : nullptr);
 }
 
 /// So is a prepared worker that is told to run, or a frozen one that goes on.
@@ -131,12 +129,14 @@ void SafetyChecks::check_generation(const SimNode& node, const effect::StartWork
                         first->second.first.str(), start.serial, node.id().str()));
 }
 
-/// `frozen`: since when it was, if it goes on after that.
+/// `frozen`: since when it was, if it goes on after that. `known`: the members when the node decided, if that
+/// was earlier. A rival on another member is not its fault.
 void SafetyChecks::check_agreed_view(const SimNode& node, const effect::StartWorker& start,
-                                     std::optional<Time> frozen) {
+                                     std::optional<Time> frozen, const std::vector<NodeId>* known) {
   const auto view = node.view();
   if (!view.agreed || !oracle_.one_active()) return;
   for (const auto member : view.members) {
+    if (known != nullptr && std::ranges::find(*known, member) == known->end()) continue;
     const auto* other = cluster_.find(member);
     if (other == nullptr || !other->workers().gates_open()) continue;
     if (other != &node && (!other->view().agreed || other->view().members != view.members)) continue;

@@ -65,7 +65,7 @@ class SafetyChecks : public ClusterObserver {
                         std::optional<Time> frozen = {});
   void check_generation(const SimNode& node, const protocol::effect::StartWorker& start);
   void check_agreed_view(const SimNode& node, const protocol::effect::StartWorker& start,
-                         std::optional<Time> frozen = {});
+                         std::optional<Time> frozen = {}, const std::vector<NodeId>* known = nullptr);
   void settle_acknowledged(const SimNode& node);
   void check_copies(const SimNode& node, const Acknowledged& fact);
   bool overdue(const Operation& operation, Time when, Duration paused) const;
