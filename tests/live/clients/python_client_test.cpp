@@ -66,7 +66,7 @@ live::Json survive_a_kill(ProcessCluster& cluster, bool durable) {
   const auto half = half_way(python);
   if (half.is_null()) return {};
   for (const auto& name : cluster.names()) {
-    if (cluster.endpoint(name) != half.at("half")) continue;
+    if (cluster.endpoint(name) != half.at("half").get<std::string>()) continue;
     cluster.kill(name);
     break;
   }

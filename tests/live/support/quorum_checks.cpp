@@ -14,7 +14,7 @@ bool without_quorum(const ProcessCluster& cluster, const Names& side) {
     return std::all_of(list.begin(), list.end(), [&](const Json& child) {
       const auto& instances = child.at("instances");
       return std::none_of(instances.begin(), instances.end(), [&](const Json& i) {
-        return i.at("state") == "running" && std::find(side.begin(), side.end(), i.at("node")) != side.end();
+        return i.at("state") == "running" && std::ranges::count(side, i.at("node").get<std::string>()) > 0;
       });
     });
   });

@@ -138,7 +138,7 @@ TEST_CASE("promises: the handler of a durable child never runs inline") {
     lab.start({.id = "x", .durable = durable});
     // Straight to the engine, so that only an inline turn can have run when this returns.
     const auto serial = lab.cluster.workers().activations.back().serial;
-    REQUIRE(lab.cluster.node("a").workers().engine().deliver(serial, {"append", encode(Append{"1"})}));
+    REQUIRE(lab.cluster.node("a").workers().engine().deliver(serial, {{"append", encode(Append{"1"})}}));
     CHECK(lab.count("x 1") == (durable ? 0 : 1));
     CHECK(lab.read("a", "x") == "1");
   }
