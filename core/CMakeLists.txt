@@ -12,4 +12,7 @@ target_compile_options(ph_core PRIVATE -ftls-model=initial-exec -fno-semantic-in
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(ph_core PRIVATE -mprfchw)  # else base/prefetch.hpp only asks to read
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  target_compile_definitions(ph_core PRIVATE XXH_NO_INLINE_HINTS=1)  # at -Og, the forced inlining of xxHash is an error
+endif()
 ph_compile_for_size(ph_core "^(config|runtime/(admin|crash|operate)|protocol/quorum)/|^api/(masking|msgpack_json|schemas)")
