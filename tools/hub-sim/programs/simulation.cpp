@@ -4,6 +4,7 @@
 
 #include "core/api/idempotency.hpp"
 #include "core/api/sending.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/worker/transitions.hpp"
 #include "tools/hub-sim/forked/forked_search.hpp"
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
@@ -92,6 +93,10 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   void restore_quorum(const std::string& node) override {
     kit_.run_for(std::chrono::seconds(12));
     if (sim_.node(node).cluster().locked) sim_.reset_size(node);
+  }
+  void retry(const std::string& node, const StoredMessage& dead) override {
+    sim_.store()->referee.judge(store::Resolve{dead.tag, true, dead.receiver}, sim_.now());
+    (void)kit_.cast_raw(node, dead.receiver, kDoorbell, Bytes(kInboxEdited));
   }
   void stop_all() override {
     for (const auto* node : sim_.running_nodes()) kit_.crash(node->name());

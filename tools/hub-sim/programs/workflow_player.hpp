@@ -1,6 +1,8 @@
 // WorkflowPlayer: plays the steps from outside that concern workflows, and audits these at the end.
 #pragma once
 
+#include <set>
+
 #include "tools/hub-sim/programs/world.hpp"
 
 namespace processhub::programs {
@@ -18,9 +20,11 @@ class WorkflowPlayer {
 
  private:
   std::vector<std::string> output_of(int workflow, const std::string& node);
+  bool retry_lost_steps(const std::string& node);
 
   Recorder& recorder_;
   World& world_;
+  std::set<std::string> had_dead_input_{};  ///< ids of workflows
 };
 
 }  // namespace processhub::programs

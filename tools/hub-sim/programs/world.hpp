@@ -30,6 +30,8 @@ class World {
   virtual void end_faults() = 0;
   /// As an operator does when voters have left in a way that the others have missed.
   virtual void restore_quorum(const std::string& /*node*/) {}
+  /// As `hubctl messages retry` does. Only a world that crashes nodes needs it.
+  virtual void retry(const std::string& /*node*/, const testing::StoredMessage& /*dead*/) {}
   /// Ends all nodes, if possible by a kill.
   virtual void stop_all() = 0;
 
