@@ -123,7 +123,10 @@ void at_most_once(const Evidence& e, const Action& message, int worker) {
   std::map<Number, int> effects;  // by child, because a retry goes to whichever child has the id
   int ordinary_runs = 0;
   for (const auto* run : e.runs_of(message, worker)) {
-    if (!run->object->is_durable && !reaches_several && !step.has("retry"))
+    // Failures, Entities: an entity can be activated twice at a join, and each activation subscribes.
+    const bool is_second_subscriber = step.is("publish") && e.recorder.is_entity(worker) &&
+                                      run->object->stop_reason == StopReason::conflict;
+    if (!run->object->is_durable && !reaches_several && !step.has("retry") && !is_second_subscriber)
       require(++ordinary_runs == 1 || (step.is("publish") && !e.is_steady(worker, message.issued)),
               "at_most_once", message, " is handled again by ", *run);
     const bool may_begin_again = step.has("retry") || step.is("remind");
