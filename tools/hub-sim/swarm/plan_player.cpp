@@ -226,7 +226,9 @@ void PlanPlayer::fail_over(Words& words) {
   const auto lag = take_duration(words);
   auto* store = cluster_.store();
   if (store == nullptr) return;
-  cluster_.scheduler().after(lag, [store, standby = store->referee] {
+  cluster_.scheduler().after(lag, [store, standby = store->referee, primary = store->server] {
+    // After another failover it follows the new primary, and cannot bring back commits that this one lacks.
+    if (store->server != primary) return;
     store->referee = standby;
     ++store->server;
   });
