@@ -1,6 +1,7 @@
 #include "transport/http/daemon.hpp"
 
 #include <cstdlib>
+#include <cstring>
 #include <exception>
 #include <utility>
 #include <vector>
