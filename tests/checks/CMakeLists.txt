@@ -79,6 +79,11 @@ add_test(NAME checks/compile_errors_name_their_cause
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
 set_tests_properties(checks/compile_errors_name_their_cause PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 COST 60)
 
+add_test(NAME checks/clang_destroys_a_task_once
+  COMMAND bash -c [[command -v clang++ || exit 77; clang++ -std=c++20 -O2 -DMSGPACK_NO_BOOST "-I$0" "$1" -o "$2" && "$2"]]
+    "${include_root}" "${CMAKE_CURRENT_SOURCE_DIR}/throwing_task.cpp" "${CMAKE_CURRENT_BINARY_DIR}/throwing_task")
+set_tests_properties(checks/clang_destroys_a_task_once PROPERTIES LABELS checks TIMEOUT 120 SKIP_RETURN_CODE 77)
+
 function(ph_linker_says flag text)
   string(MAKE_C_IDENTIFIER "${flag}" name)
   add_test(NAME checks/linker_says${name}

@@ -31,6 +31,7 @@ OTHERS = {
     r'checks/(linked_first\w+)': (r'\1', ''),
     'checks/(exports|linker)': ('processhub_testing', ''),
     'checks/(alerts|dashboard)': ('', 'promtool'),
+    'checks/clang': ('', 'clang'),
     'checks/costs': ('call_costs', 'valgrind strace'),
     'checks/peers': ('hub-bench tools/peers/all', PEERS),
     'checks/|docs/(links|the_checks)': ('', 'git'),

@@ -85,7 +85,16 @@ struct RootTask {
     }
     RootTask get_return_object() { return {&place}; }
     std::suspend_always initial_suspend() noexcept { return {}; }
+#ifdef __clang__
+    // If the last suspension point is optimized away, clang does not record that an exception has left the
+    // coroutine, and destroy() then destroys its locals again.
+    struct Destroy : std::suspend_always {
+      void await_suspend(std::coroutine_handle<> ended) const noexcept { ended.destroy(); }
+    };
+    Destroy final_suspend() noexcept { return {}; }
+#else
     std::suspend_never final_suspend() noexcept { return {}; }  // which destroys it
+#endif
     void return_void() {}
     void unhandled_exception() { throw; }
     TaskSet::Place place;
