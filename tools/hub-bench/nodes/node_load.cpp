@@ -123,7 +123,9 @@ Json NodeProgram::book_calls(const Json& command) {
   const std::uint64_t in_flight = command.at("in_flight");
   if (command.at("reads"))
     return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), Look{}); })}};
-  return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), write); })}};
+  // The first calls wait behind the first saves of all children.
+  const CallOptions patient{.timeout = std::chrono::minutes(1)};
+  return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), write, patient); })}};
 }
 
 /// {type, keyed, count}: each call in flight has an entity of its own. Keys are random, as UUIDs are.
