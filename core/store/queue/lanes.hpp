@@ -45,6 +45,8 @@ class Lanes {
   const Asked* ready(Lane lane, Time now) const;
   Asked pop(Lane lane);
   std::size_t size(Lane lane) const { return lanes_[lane].size(); }
+  /// How many requests of the active lane change the feed, as starts and stops of children do.
+  std::size_t feed_changes() const { return feed_changes_.size(); }
   /// When the first request of this lane, or of all, has arrived; kNever: none waits.
   Time oldest(Lane lane) const { return lanes_[lane].empty() ? kNever : lanes_[lane].front().ticket.asked; }
   Time oldest() const;

@@ -136,7 +136,9 @@ void RequestQueue::take_retries(Batch& batch, std::size_t limit) {
 
 void RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
   const auto before = std::ssize(batch.requests);
+  const auto feed_changes = lanes_.feed_changes();
   rates_[lane].expire(now);
+  if (lane == Lane::active) feed_rate_.expire(now);
   const auto* next = lanes_.ready(lane, now);
   for (; next != nullptr && has_room(batch, *next, limit); next = lanes_.ready(lane, now)) {
     if (lane > Lane::active && drops(lane, *next, now))
@@ -145,6 +147,7 @@ void RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
       add(batch, lanes_.pop(lane));
   }
   filling_.taken[lane] += std::ssize(batch.requests) - before;
+  filling_.feed_changes += static_cast<std::int64_t>(feed_changes - lanes_.feed_changes());
   filling_.lacks_room[lane] = next != nullptr;
   if (lanes_.size(lane) == 0) dropped_activations_[lane].clear();
 }
@@ -231,7 +234,7 @@ void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
   if (const auto full = limit_.requests(); size > 0 && limit_after_refusal_ >= full) {
     for (const auto lane : kGatedLanes)
       if (filling_.lacks_room[lane] || std::cmp_greater_equal(filling_.taken[lane], full))
-        rates_[lane].on_batch(filling_.taken[lane], size, took, now);
+        rate_of_batch(lane).on_batch(filling_.taken[lane], size, took, now);
   }
   limit_after_refusal_ = std::min<std::size_t>(2 * limit_after_refusal_, BatchLimit::kLargest);
   if (batch.tickets.front().is_probe) parked_.release_refused(retries_);
@@ -267,11 +270,17 @@ void RequestQueue::describe(Look::Answer& look, Time now) {
 
 // -- the expected delay
 
+DrainRate& RequestQueue::rate_of_batch(Lane lane) {
+  return lane == Lane::active && 2 * filling_.feed_changes > filling_.taken[lane] ? feed_rate_ : rates_[lane];
+}
+
 /// What fits into the next batch is no backlog.
 Duration RequestQueue::delay_of(Lane lane) const {
   const auto size = lanes_.size(lane);
   if (size <= limit_.requests()) return {};
-  return rates_[lane].time_for(size);
+  const auto changes = lane == Lane::active ? lanes_.feed_changes() : 0;
+  return std::max(rates_[lane].time_for(size),
+                  rates_[lane].time_for(size - changes) + feed_rate_.time_for(changes));
 }
 
 /// The batch of an activation, the one that is under way while its handler runs, that of its save, and one to

@@ -55,6 +55,7 @@ class RequestQueue {
     Time oldest = kNever;
     std::size_t bytes = 0;
     ByLane<std::int64_t> taken{};
+    std::int64_t feed_changes = 0;  ///< among those from the active lane
     ByLane<bool> lacks_room{};
     bool is_closed = false;
   };
@@ -69,6 +70,7 @@ class RequestQueue {
   void on_done(Batch& batch, Duration took, Time now);
   void reject(Batch& batch, std::string why, Time now);
   void describe(Look::Answer& look, Time now);
+  DrainRate& rate_of_batch(Lane lane);
   Duration delay_of(Lane lane) const;
   Duration time_after_deferral() const;
   void publish();
@@ -82,6 +84,7 @@ class RequestQueue {
   BatchLimit limit_{};
   std::size_t limit_after_refusal_ = BatchLimit::kLargest;
   ByLane<DrainRate> rates_{};
+  DrainRate feed_rate_{};  ///< apart, because a change of the feed can cost as much as ten saves
   std::size_t deferred_turn_ = 0;
   std::uint64_t pushed_ = 0;
   std::uint64_t answered_ = 0;

@@ -42,7 +42,8 @@ struct Driver {
     now = std::max(now, queue.next_due());
     queue.fill(batch, now);
     const auto size = batch.requests.size();
-    const auto took = fixed_cost + cost * std::ssize(batch.requests);
+    auto took = fixed_cost;
+    for (const auto& request : batch.requests) took += is_one_of<Claim, Erase>(request) ? 10 * cost : cost;
     queue.finish(batch, judge(batch.requests), took, now += took);
     batch.reply();
     return size;
@@ -187,6 +188,37 @@ TEST_CASE("store queue: impatient callers do not cause the refusal of patient on
   CHECK(store.gates.admit(Work::save, 12s));
   store.drain();
   CHECK(store.gates.admit(Work::save, 1ms));
+}
+
+TEST_CASE(
+    "store queue: slow starts and stops do not cause the refusal of calls that wait behind fast saves") {
+  for (const Request& change : {Request(Claim{}), Request(Erase{})}) {
+    Driver store;
+    store.cost = 10us;
+    for (int i = 0; i < 100'000; ++i) store.ask(change);
+    store.ask_for_saves(100'000);
+    for (int i = 0; i < 5; ++i) store.step();
+    CHECK(store.gates.admit(Work::save, 15s));
+    CHECK_FALSE(store.gates.admit(Work::save, 3s));
+    while (store.answered.size() < 100'000) store.step();
+    const auto started = store.now;
+    CHECK(store.gates.admit(Work::save, 5s));
+    store.drain();
+    CHECK(store.now - started < 2s);
+  }
+}
+
+TEST_CASE("store queue: a few starts among saves count towards the backlog") {
+  Driver store;
+  for (int i = 0; i < 1'000; ++i) {
+    store.ask(Claim{});
+    store.ask_for_saves(2);
+  }
+  for (int i = 0; i < 8; ++i) store.step();
+  const auto asked = store.now;
+  CHECK_FALSE(store.gates.admit(Work::save, 6s));
+  store.drain();
+  CHECK(store.now - asked > 6s);
 }
 
 TEST_CASE(
