@@ -33,6 +33,7 @@ nav:
       - tutorial/7-workflow.md
   - Concepts:
       - concepts/index.md
+      - concepts/how-a-hub-works.md
       - concepts/which-do-i-use.md
       - concepts/life-cycle.md
       - concepts/messages.md
