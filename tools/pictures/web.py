@@ -2,8 +2,9 @@
 """tools/pictures/web.py [BUILD_DIR [OUT_DIR]]: pictures of zmq-monitor's page for the manual, of a live
 cluster.
 
-Five nodes with 80 children get calls, one is drained, one is killed; all ends with the script. Needs hubd, hubctl,
-zmq-monitor and libcounter.so in BUILD_DIR (build/release), chromium (`tools/dev install`) and pngquant to
+The README's picture shows the cluster of `tools/dev demo --keep`. For the others, five nodes with 80 children
+get calls, one is drained, one is killed; all ends with the script. Needs hubd, hubctl, zmq-monitor,
+libcounter.so and libcheckout.so in BUILD_DIR (build/release), chromium (`tools/dev install`) and pngquant to
 make the files small, if it is there.
 """
 
@@ -94,8 +95,23 @@ def settled(page, samples):
     page.wait(f'[...plots[0].series.values()].some((line) => line.length > {samples})', 60)
 
 
+def take_demo() -> None:
+    command = [sys.executable, '-Bu', str(ROOT / 'examples/checkout/demo.py'), str(BUILD), '--keep']
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as demo:
+        try:
+            assert demo.stdout is not None
+            url = next(line for line in demo.stdout if "The monitor's page is" in line).split()[-1]
+            with browser.Browser(1280, 545) as page:
+                page.open(url)
+                settled(page, 5)
+                take(page, 'web-demo')
+        finally:
+            demo.terminate()
+
+
 def main():
     OUT.mkdir(parents=True, exist_ok=True)
+    take_demo()
     with Cluster() as cluster:
         for name in NAMES:
             cluster.start_node(name)
