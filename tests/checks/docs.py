@@ -2,11 +2,12 @@
 
 cpp  all C++ blocks of a page, one after the other, compile and link as one file (with the includes and the alias `ph` that the
      page takes for granted in front, unless it has a program of its own);
-     the program of the README counts on from run to run
+     the program of the README, built by the README's command, counts on from run to run
 kit  the same for the pages about the test kit, whose blocks are tests: these pass
-ini  every INI block, and every .ini file of the examples, is read by hubd without a complaint
+ini  every INI block, and every .ini file of the examples, is read by hubd without a complaint;
+     a block whose first line names a file of the examples equals that file
 sh   every block marked ```sh that starts with `cd build/release`, pasted as it stands, with other ports: each command
-     of it must succeed
+     of it must succeed; the same for the README's blocks from `cd build/dev` on, in one shell
 tutorial  every step of docs/tutorial, in order and with other ports; see tutorial.py
 """
 import os
@@ -80,13 +81,14 @@ def link_pages(root, pages, build, cxx, work):
 
 
 def run_readme(root, build, cxx, work):
-    _, source = next(whole_pages([root / "README.md"], work))
-    text = source.read_text(encoding="utf-8")
-    source.write_text(PORT.sub("127.0.0.1:0", text), encoding="utf-8")
-    built = build_page(compiler(root, cxx, work), source, cxx, "-o", work / "readme", f"-L{build}",
-                       f"-Wl,-rpath,{build}", "-lprocesshub")
-    twice = 'set -x; [ "$(./readme)" = 1 ] && [ "$(./readme)" = 2 ]'
-    yield "README.md", built if built.returncode else run(["sh", "-c", twice], cwd=work, timeout=60)
+    readme = root / "README.md"
+    [(_, program)] = blocks(readme, "cpp")
+    [command] = [text for _, text in blocks(readme, "sh") if text.startswith("g++ ")]
+    (work / "main.cpp").write_text(PORT.sub("127.0.0.1:0", program), encoding="utf-8")
+    (work / "core").symlink_to(root.resolve() / "core")
+    command = command.replace("g++", cxx, 1).replace("build/dev", str(build))
+    twice = f'set -x; [ "$({command})" = 1 ] && [ "$(./a.out)" = 2 ]'
+    yield "README.md", run(["sh", "-c", twice], cwd=work, timeout=180)
 
 
 def run_test_pages(root, pages, build, cxx, work):
@@ -102,6 +104,12 @@ def run_test_pages(root, pages, build, cxx, work):
             yield page, built if built.returncode else run([program], timeout=120)
 
 
+def differs_from_example(root, text):
+    """Whether the block's first line names a file of the examples that has another text."""
+    named = re.match(r"# (examples/\S+)\n", text)
+    return bool(named) and (root / named[1]).read_text(encoding="utf-8") != text
+
+
 def load_samples(root, pages, build, work):
     """Each is read in a folder that has the plugins and keys that they name."""
     for library in build.glob("lib*.so"):
@@ -110,6 +118,8 @@ def load_samples(root, pages, build, work):
     (work / "allow").mkdir()
     for page in pages:
         for line, text in blocks(page, "ini"):
+            if differs_from_example(root, text):
+                yield f"{page}:{line}", subprocess.CompletedProcess(page, 1, "differs from the file it names")
             sample = work / f"{page.stem}-{line}.ini"
             sample.write_text(text, encoding="utf-8")
             command = [build / "hubd", "--print-config", "--config", sample.resolve()]
@@ -132,11 +142,18 @@ def with_other_ports(text, ports):
     return PORT.sub(lambda m: f"127.0.0.1:{ports[m[1]]}", text)
 
 
+def scripts(page):
+    """[(line number, text)] of what a reader pastes into one shell, in the build folder."""
+    found = blocks(page, "sh")
+    if page.name != "README.md":
+        return [(line, text) for line, text in found if text.startswith("cd build/release\n")]
+    [first] = [at for at, (_, text) in enumerate(found) if text.startswith("cd build/dev\n")]
+    return [(found[first][0], "".join(text for _, text in found[first:]))]
+
+
 def paste_blocks(root, pages, build, work):
     for page in pages:
-        for line, text in blocks(page, "sh"):
-            if not text.startswith("cd build/release\n"):
-                continue
+        for line, text in scripts(page):
             # A tree of its own in which the block's relative paths hold, but with other ports.
             tree = work / f"{page.stem}-{line}"
             shutil.copytree(root / "examples", tree / "examples")
@@ -145,7 +162,7 @@ def paste_blocks(root, pages, build, work):
             ports = dict(zip(sorted(named), free_ports(len(named))))
             for sample in samples:
                 sample.write_text(with_other_ports(sample.read_text(encoding="utf-8"), ports), encoding="utf-8")
-            script = with_other_ports(text, ports).replace("cd build/release\n", f"cd {build}\n")
+            script = f"cd {build}\n" + with_other_ports(text, ports).partition("\n")[2]
             script = script.replace("../../", f"{tree}/").replace("sqlite:", f"sqlite:{tree}/")
             body = f"set -e\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n{script}"
             yield f"{page}:{line}", run(["bash", "-c", body], timeout=60)

@@ -5,6 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import docs
 import tutorial
 from precompiled import cached, with_precompiled
 
@@ -32,6 +33,16 @@ class Checks(unittest.TestCase):
         self.assertTrue(self.step_works("$ echo a   b c\na ... c\n"))
         self.assertFalse(self.step_works("$ echo 98\n100\n"))
         self.assertFalse(self.step_works("$ false\n"))
+
+    def test_a_shown_config_file_must_equal_the_example(self):
+        root = LINKS.parents[2]
+        [(_, shown)] = docs.blocks(root / "README.md", "ini")
+        self.assertFalse(docs.differs_from_example(root, shown))
+        self.assertTrue(docs.differs_from_example(root, shown + "weight = 2\n"))
+
+    def test_the_readme_runs_the_monitor_in_the_shell_of_its_nodes(self):
+        [(_, script)] = docs.scripts(LINKS.parents[2] / "README.md")
+        self.assertRegex(script, r"(?s)hubd --config \S+examples/counter/node\.ini.*\./zmq-monitor ")
 
     def test_a_cached_precompiled_header_follows_a_changed_comment(self):
         with tempfile.TemporaryDirectory() as name:
