@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(processhub VERSION 0.4.0 LANGUAGES CXX DESCRIPTION "A supervised pool of workers over a set of machines")
+project(processhub VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "A message bus on ZeroMQ with supervised workers")
 
 option(PROCESSHUB_WERROR "Treat compiler warnings as errors" OFF)
 # For CI and contributors. The build folder remembers it.
