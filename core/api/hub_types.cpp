@@ -43,11 +43,6 @@ std::uint64_t MetricSeries::count() const {
   return std::accumulate(buckets.begin(), buckets.end(), std::uint64_t{0});
 }
 
-const Metric* Metrics::find(std::string_view name) const {
-  const auto at = std::find_if(all.begin(), all.end(), [&](const Metric& m) { return m.name == name; });
-  return at == all.end() ? nullptr : &*at;
-}
-
 double Metrics::value(std::string_view name, const MetricSeries::Labels& labels) const {
   const auto* metric = find(name);
   if (metric == nullptr) return 0;

@@ -58,7 +58,7 @@ Result<void> ClientDriver::submit(OutgoingMessage& message, CallAnswer& answer) 
                         .content = message.take({}),
                         .deadline = now() + message.timeout,
                         .answer = answer,
-                        .to = protocol::target_of(message.to)};
+                        .to = std::move(message.to)};
   if (message.retry) request.retry.emplace();
   return tell(std::move(request));
 }

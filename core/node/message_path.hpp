@@ -20,12 +20,12 @@ struct OutgoingMessage {
   Duration timeout = protocol::kCastPatience;
   bool named_reply = false;
   bool retry = false;
-  To to{};
+  protocol::TargetPtr to{};
   CallerPtr caller{};
   KeyPtr key{};
 
   /// Only the core retries, finds other instances than the active one, and refuses keys.
-  bool needs_core() const { return retry || to.which() != To::Which::active || (key && !has_usable_key()); }
+  bool needs_core() const { return retry || to || (key && !has_usable_key()); }
   bool has_usable_key() const;
   /// It gives up its body.
   protocol::ChildMessage take(TracePtr trace) {
@@ -40,8 +40,13 @@ struct OutgoingMessage {
 
 inline OutgoingMessage outgoing_call(std::string_view id, std::string_view message, Bytes&& body,
                                      const CallOptions& options, bool named_reply) {
-  OutgoingMessage call{id,          message,       std::move(body), in_range(options.timeout),
-                       named_reply, options.retry, options.to};
+  OutgoingMessage call{id,
+                       message,
+                       std::move(body),
+                       in_range(options.timeout),
+                       named_reply,
+                       options.retry,
+                       protocol::target_of(options.to)};
   if (!options.idempotency_key.empty()) [[unlikely]]
     call.key = make_key(options.idempotency_key);
   return call;

@@ -114,7 +114,7 @@ Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr tra
                                           LoopTraffic::Bucket bucket, bool has_low_priority) {
   const QueueCost cost{message.body.size()};
   Command command{event::SendMessage{message.take(std::move(trace)), std::string(message.id), answer,
-                                     message.timeout, message.retry, protocol::target_of(message.to)}};
+                                     message.timeout, message.retry, message.to}};
   return push(command, bucket, cost, has_low_priority);
 }
 
@@ -137,18 +137,18 @@ Result<void> NodeIngress::cast(OutgoingMessage&& message) {
 void NodeIngress::hold_call(DurableLife& life, OutgoingMessage&& message, CallAnswer answer) {
   const auto held = std::make_shared<HeldAnswer>(node_.callbacks, std::move(answer));
   const auto later = [this, held, timeout = message.timeout, named = message.named_reply,
-                      retry = message.retry,
-                      key = message.key](std::string_view id, std::string_view name, Bytes&& body, To to) {
+                      retry = message.retry, to = message.to,
+                      key = message.key](std::string_view id, std::string_view name, Bytes&& body) {
     call({id, name, std::move(body), timeout, named, retry, to, {}, key}, std::get<CallAnswer>(held->take()));
   };
-  life.hold_request(later, message.id, message.message, std::move(message.body), message.to);
+  life.hold_request(later, message.id, message.message, std::move(message.body));
 }
 
 void NodeIngress::hold_cast(DurableLife& life, OutgoingMessage&& message) {
-  const auto later = [this](std::string_view id, std::string_view name, Bytes&& body, To to) {
+  const auto later = [this, to = message.to](std::string_view id, std::string_view name, Bytes&& body) {
     check_sent(id, name, cast({.id = id, .message = name, .body = std::move(body), .to = to}));
   };
-  life.hold(later, message.id, message.message, std::move(message.body), message.to);
+  life.hold(later, message.id, message.message, std::move(message.body));
 }
 
 // -- fences

@@ -22,9 +22,10 @@ class WorkerRelay : public WorkerEvents {
     to_->check_sent(topic, {}, to_->tell(std::move(event)));
   }
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) final { to_->answer(to, std::move(answer)); }
-  void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) final {
-    to_->check_sent(id, message,
-                    to_->cast({.id = id, .message = message, .body = std::move(body), .to = to}));
+  void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, const To& to) final {
+    to_->check_sent(
+        id, message,
+        to_->cast({.id = id, .message = message, .body = std::move(body), .to = protocol::target_of(to)}));
   }
   void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                              bool everyone) final {

@@ -146,7 +146,8 @@ Result<void> Hub::broadcast_raw(std::string_view tag, std::string_view message, 
 }
 
 Result<void> Hub::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
-  return impl_->listener().cast({.id = id, .message = message, .body = std::move(body), .to = to});
+  return impl_->listener().cast(
+      {.id = id, .message = message, .body = std::move(body), .to = protocol::target_of(to)});
 }
 Result<void> Hub::broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to) {
   return impl_->listener().broadcast(tag, message, std::move(body), to.which() == To::Which::all);

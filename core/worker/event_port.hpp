@@ -25,7 +25,8 @@ class WorkerEvents {
   /// For the core: a step of a worker's life cycle, a publication, a subscription or a completed save.
   virtual void on_event(protocol::Event&& event) = 0;
   virtual void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) = 0;
-  virtual void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) = 0;
+  virtual void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body,
+                                const To& to) = 0;
   virtual void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                                      bool everyone) = 0;
   /// `done` is called exactly once, on any thread.

@@ -59,7 +59,7 @@ class Transcript final : public WorkerEvents {
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override {
     add(std::to_string(to.token) + ": " + (answer ? *answer : std::string(to_string(answer.error().code))));
   }
-  void cast_from_worker(std::string_view, std::string_view message, Bytes&&, To) override {
+  void cast_from_worker(std::string_view, std::string_view message, Bytes&&, const To&) override {
     add(std::string(message));
   }
   void broadcast_from_worker(std::string_view, std::string_view, Bytes, bool) override {}

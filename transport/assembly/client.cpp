@@ -173,11 +173,12 @@ Future<void> Client::send_raw(std::string_view id, std::string_view message, Byt
 }
 
 Result<void> Client::cast_raw(std::string_view id, std::string_view message, Bytes body) {
-  return cast_to(id, message, std::move(body), {});
+  return impl_->engine().cast({id, message, std::move(body)});
 }
 
 Result<void> Client::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
-  return impl_->engine().cast({.id = id, .message = message, .body = std::move(body), .to = to});
+  return impl_->engine().cast(
+      {.id = id, .message = message, .body = std::move(body), .to = protocol::target_of(to)});
 }
 
 Result<void> Client::broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "processhub/detail/api_level.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
@@ -25,7 +26,7 @@ enum class Executor : std::uint8_t {
   dedicated,  ///< a thread of its own; handlers may block
 // g++ 12 would warn at each existing switch that lacks this enumerator, so there it needs the macro.
 // find_package(processhub 0.3) defines it.
-#if defined(PROCESSHUB_EXECUTOR_PROCESS) || defined(__clang__) || __GNUC__ >= 13
+#if defined(PROCESSHUB_EXECUTOR_PROCESS) || PROCESSHUB_DETAIL_LEVEL_5 || defined(__clang__) || __GNUC__ >= 13
   process [[maybe_unused]],  ///< the same as `hosted = true`, which is how a hub reports it
 #endif
 };
@@ -122,6 +123,14 @@ struct Instance {
   Generation generation{};
 };
 
+namespace detail {
+inline const Instance* active_among(const std::vector<Instance>& instances) {
+  for (const auto& i : instances)
+    if (i.role == Role::active && i.state == InstanceState::running) return &i;
+  return nullptr;
+}
+}  // namespace detail
+
 /// One child as the registry knows it.
 struct ChildInfo {
   ChildSpec spec{};
@@ -129,11 +138,15 @@ struct ChildInfo {
   std::vector<Instance> instances{};  ///< orphans are not instances
   std::string failure{};              ///< why it is failed; empty: it is not
 
-  const Instance* active() const {
-    for (const auto& i : instances)
-      if (i.role == Role::active && i.state == InstanceState::running) return &i;
-    return nullptr;
+#if PROCESSHUB_DETAIL_LEVEL_5
+  /// The active instance, if it runs. It is a copy, so it outlives the temporary in `lookup(id)->active()`.
+  std::optional<Instance> active() const& {
+    const auto* found = detail::active_among(instances);
+    return found != nullptr ? std::optional(*found) : std::nullopt;
   }
+#else
+  const Instance* active() const PROCESSHUB_LIFETIMEBOUND { return detail::active_among(instances); }
+#endif
 };
 
 /// How a child is, as far as a node knows.
@@ -198,14 +211,19 @@ struct ChildStarted {
 enum class CallStatus : std::uint8_t { ok, partial, failed };
 
 /// What became of one start_children call.
-struct StartResult {
+struct PROCESSHUB_NODISCARD StartResult {
   CallStatus status = CallStatus::ok;
   bool rolled_back = false;
   std::vector<ChildStarted> children{};  ///< in the order of the call
   std::optional<Error> failure{};        ///< of the call as a whole; told in a worker's ctx() only
 
   explicit operator bool() const { return status == CallStatus::ok; }
-  const ChildStarted* first() const { return children.empty() ? nullptr : &children.front(); }
+  const ChildStarted* first() PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+    return children.empty() ? nullptr : &children.front();
+  }
+#if PROCESSHUB_DETAIL_LEVEL_5
+  void first() const&& = delete;  // the pointer would dangle: give the result a name
+#endif
   PROCESSHUB_API std::vector<std::string> ids() const;  ///< those that run
   PROCESSHUB_API std::vector<std::string> nodes()
       const;                                         ///< names of the nodes that run them, sorted, once each
@@ -223,13 +241,18 @@ struct ChildStopped {
   std::optional<Error> error{};
 };
 
-struct StopResult {
+struct PROCESSHUB_NODISCARD StopResult {
   CallStatus status = CallStatus::ok;
   std::vector<ChildStopped> children{};  ///< those that were asked for, and what belonged to them
   std::optional<Error> failure{};        ///< as in StartResult
 
   explicit operator bool() const { return status == CallStatus::ok; }
-  const ChildStopped* first() const { return children.empty() ? nullptr : &children.front(); }
+  const ChildStopped* first() PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+    return children.empty() ? nullptr : &children.front();
+  }
+#if PROCESSHUB_DETAIL_LEVEL_5
+  void first() const&& = delete;  // the pointer would dangle: give the result a name
+#endif
   PROCESSHUB_API std::vector<std::string> ids() const;
   PROCESSHUB_API std::vector<std::string> nodes() const;  ///< where they ran, sorted, once each
   PROCESSHUB_API std::vector<Error> errors() const;

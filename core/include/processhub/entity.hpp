@@ -14,9 +14,9 @@ namespace processhub {
 
 /// Any text as the key of an entity: `"user/" + escape_key("Ann Lee")` is "user/Ann%20Lee". Different texts
 /// give different keys, in every version. The whole id still has at most 255 bytes.
-PROCESSHUB_API std::string escape_key(std::string_view text);
+PROCESSHUB_NODISCARD PROCESSHUB_API std::string escape_key(std::string_view text);
 /// The text that escape_key() has made this key from.
-PROCESSHUB_API std::string unescape_key(std::string_view key);
+PROCESSHUB_NODISCARD PROCESSHUB_API std::string unescape_key(std::string_view key);
 
 struct EntityOptions {
   /// Its state is in the store while it is dormant. Otherwise it starts from nothing each time.

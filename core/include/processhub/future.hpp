@@ -137,7 +137,7 @@ class CallSink {
 }  // namespace detail
 
 template <class T>
-class Future {
+class PROCESSHUB_NODISCARD Future {
  public:
   Future() : state_(std::make_shared<detail::FutureState<T>>()) {}
   /// A future that is complete from the start.

@@ -223,7 +223,7 @@ inline constexpr bool kIsOneOf<E, std::variant<Events...>> = (std::is_same_v<E, 
 /// A hook that takes its event from the function's argument: `on("routes", [](const hook::ChildRunning& c) {
 /// … })`. Works for every event.
 template <class F>
-Hook on(std::string id, F function, int priority = 100) {
+PROCESSHUB_NODISCARD Hook on(std::string id, F function, int priority = 100) {
   using Event = typename detail::HookArgument<F>::Type;
   Hook hook;
   hook.id = std::move(id);
@@ -261,12 +261,12 @@ class PROCESSHUB_API HookFunctions {
   using Alter = std::function<void(const HookSource&, ChildSpec&)>;
 
   // A repeated name replaces the earlier function.
-  HookFunctions& add(std::string name, Handler handler);
+  HookFunctions& add(std::string name, Handler handler) PROCESSHUB_LIFETIMEBOUND;
   /// For child_data and child_starting.
-  HookFunctions& add_alter(std::string name, Alter alter);
+  HookFunctions& add_alter(std::string name, Alter alter) PROCESSHUB_LIFETIMEBOUND;
   /// For one event, that of the function's argument, as with processhub::on().
   template <class F>
-  HookFunctions& on(const std::string& name, F function) {
+  HookFunctions& on(const std::string& name, F function) PROCESSHUB_LIFETIMEBOUND {
     return add_typed(name, processhub::on({}, std::move(function)));
   }
 

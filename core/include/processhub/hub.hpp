@@ -104,7 +104,7 @@ class PROCESSHUB_API Hub {
   /// Where the HTTP gateway listens, such as "http://127.0.0.1:8080"; empty without the option `gateway`.
   std::string gateway_url() const;
   /// True once this node has exchanged snapshots with its seeds, or found itself alone.
-  bool wait_joined(std::chrono::milliseconds timeout) const;
+  PROCESSHUB_NODISCARD bool wait_joined(std::chrono::milliseconds timeout) const;
 
   Future<StartResult> start_children(std::vector<ChildSpec> specs,
                                      StartOptions options = detail::default_start_options());

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <exception>
@@ -22,6 +23,7 @@
 #include <vector>
 
 #include "processhub/adapt.hpp"
+#include "processhub/detail/answer.hpp"
 #include "processhub/detail/named_forms.hpp"
 #include "processhub/export.hpp"
 #include "processhub/flat_reader.hpp"
@@ -190,7 +192,18 @@ Result<T> decode(std::string_view bytes) {
 template <class T>
 Result<T> decode_state(std::string_view bytes) {
   const detail::ReadsState skips_unknown_names;
-  return decode<T>(bytes);
+  return processhub::decode<T>(bytes);
+}
+
+/// For a temporary text: the Result keeps the bytes that the `string_view` fields of its value point into.
+template <detail::HasViews T, std::same_as<Bytes> Temporary>
+Result<T> decode(Temporary&& bytes) {
+  return detail::decode_owned<T>(bytes);
+}
+template <detail::HasViews T, std::same_as<Bytes> Temporary>
+Result<T> decode_state(Temporary&& bytes) {
+  const detail::ReadsState skips_unknown_names;
+  return detail::decode_owned<T>(bytes);
 }
 
 }  // namespace processhub

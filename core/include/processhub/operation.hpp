@@ -28,7 +28,9 @@ class WorkerHandle {
 
   /// Never blocks. False, and `action` never runs: the worker has ended, is being moved, or has mailbox_limit
   /// functions waiting. A crash or a stop drops those that wait; a move with state runs them first.
-  bool post(std::function<void()> action) const { return link_ && action && link_->post(std::move(action)); }
+  PROCESSHUB_NODISCARD bool post(std::function<void()> action) const {
+    return link_ && action && link_->post(std::move(action));
+  }
   bool ended() const { return !link_ || link_->ended(); }
 
  private:

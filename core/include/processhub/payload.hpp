@@ -289,7 +289,7 @@ class Payload {
     p.bytes_ = std::move(bytes);
     return p;
   }
-  const Bytes& bytes() const { return bytes_; }
+  const Bytes& bytes() const PROCESSHUB_LIFETIMEBOUND { return bytes_; }
   bool empty() const { return bytes_.empty(); }
   friend bool operator==(const Payload&, const Payload&) = default;
 

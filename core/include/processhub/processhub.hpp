@@ -23,6 +23,7 @@
 #include "processhub/result.hpp"
 #include "processhub/send.hpp"
 #include "processhub/send_answer.hpp"
+#include "processhub/short_text.hpp"
 #include "processhub/status.hpp"
 #include "processhub/strategy_catalog.hpp"
 #include "processhub/table.hpp"

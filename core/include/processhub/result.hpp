@@ -11,8 +11,10 @@
 #include <utility>
 #include <variant>
 
+#include "processhub/detail/api_level.hpp"
 #include "processhub/detail/kept_bytes.hpp"
 #include "processhub/export.hpp"
+#include "processhub/fwd.hpp"
 
 namespace processhub {
 
@@ -84,7 +86,7 @@ struct Error {
   static Error of(std::string reason, std::string message, ErrorCode code = ErrorCode::invalid) {
     return {code, std::move(message), false, std::move(reason)};
   }
-  const char* c_str() const { return message.c_str(); }
+  const char* c_str() const PROCESSHUB_LIFETIMEBOUND { return message.c_str(); }
   friend bool operator==(const Error&, const Error&) = default;
 };
 
@@ -101,12 +103,35 @@ template <class T>
 inline constexpr bool kMayBorrow =
     !std::is_same_v<T, std::string> &&
     (sizeof(T) >= sizeof(std::string_view) || !std::is_trivially_destructible_v<T>);
+
+/// A T has string_views, which may point into its Result. answer.hpp, which can see the fields, sets it.
+template <class T>
+inline constexpr bool kHasViews = false;
+
+/// A T has public members that own memory, such as a list that a loop could run over.
+template <class T>
+concept HasOwningMembers =
+    !std::is_trivially_destructible_v<T> && (std::is_aggregate_v<T> || requires { T::ph_field_names(); });
+
+/// A T reports on several children, some of which may have failed.
+template <class T>
+concept IsReport = std::is_same_v<T, StartResult> || std::is_same_v<T, StopResult>;
+
+/// A U becomes a T that does not refer to it, as "ok" becomes a std::string.
+template <class U, class T>
+concept ConvertsToValue =
+    !std::is_scalar_v<T> && !std::is_same_v<std::remove_cvref_t<U>, T> &&
+    !std::is_same_v<std::remove_cvref_t<U>, Result<T>> && !std::is_same_v<std::remove_cvref_t<U>, Error> &&
+    std::is_convertible_v<U, T> &&
+    (!std::is_trivially_destructible_v<T> || std::is_trivially_destructible_v<std::remove_cvref_t<U>>);
 }  // namespace detail
 
-/// A value or an Error. If the value is the answer of a call, its `string_view` fields are valid as long as
-/// the Result, or a copy of it, exists.
+/// A value or an Error. If the value was decoded from an answer or a publication, its `string_view` fields
+/// are valid as long as the Result, or a copy of it, exists.
+///
+/// With PROCESSHUB_API_LEVEL=5, a temporary Result returns its value or error, and no reference into itself.
 template <class T>
-class Result {
+class PROCESSHUB_NODISCARD Result {
  public:
   using value_type = T;
 
@@ -117,20 +142,58 @@ class Result {
   Result(ErrorCode code, std::string message)
       : state_(std::in_place_index<1>, Error{code, std::move(message)}) {}
 
-  bool ok() const { return state_.index() == 0; }
+  /// Differs from ok() only for a start or stop in which a child has failed.
+  bool has_value() const { return state_.index() == 0; }
+
+#if PROCESSHUB_DETAIL_LEVEL_5
+  template <detail::ConvertsToValue<T> U>
+  // NOLINTNEXTLINE(google-explicit-constructor,bugprone-forwarding-reference-overload): `return "ok";`
+  Result(U&& value) : state_(std::in_place_index<0>, std::forward<U>(value)) {}
+
+  /// A start or stop is ok only if no child has failed. Otherwise error() names that child, and the value has
+  /// the outcome of each.
+  bool ok() const& {
+    if constexpr (detail::IsReport<T>) return has_value() && static_cast<bool>(value());
+    return has_value();
+  }
+  explicit operator bool() const& { return ok(); }
+
+  T& value() & { return checked(); }
+  const T& value() const& { return const_cast<Result*>(this)->checked(); }
+  T value() && { return detached(std::move(value())); }
+  T value() const&& { return detached(value()); }
+  T& operator*() & { return value(); }
+  const T& operator*() const& { return value(); }
+  T operator*() && { return detached(std::move(value())); }
+  T operator*() const&& { return detached(value()); }
+  T* operator->() & { return &value(); }
+  const T* operator->() const& { return &value(); }
+  T* operator->() && requires(!detail::HasOwningMembers<T>) { return &value(); }
+  [[deprecated("-> on a temporary Result dangles in a loop or a reference: write .value().member")]] T*
+      operator->() &&
+      requires detail::HasOwningMembers<T> {
+    return &value();
+  }
+
+  std::conditional_t<detail::IsReport<T>, Error, const Error&> error() const& {
+    if constexpr (detail::IsReport<T>)
+      if (has_value()) return value().error();
+    return failure();
+  }
+  Error error() const&& { return error(); }
+#else
+  bool ok() const { return has_value(); }
   explicit operator bool() const { return ok(); }
 
-  T& value() { return checked(); }
-  const T& value() const { return const_cast<Result*>(this)->checked(); }
-  T& operator*() { return checked(); }
-  const T& operator*() const { return const_cast<Result*>(this)->checked(); }
-  T* operator->() { return &checked(); }
-  const T* operator->() const { return &const_cast<Result*>(this)->checked(); }
+  T& value() PROCESSHUB_LIFETIMEBOUND { return checked(); }
+  const T& value() const PROCESSHUB_LIFETIMEBOUND { return const_cast<Result*>(this)->checked(); }
+  T& operator*() PROCESSHUB_LIFETIMEBOUND { return checked(); }
+  const T& operator*() const PROCESSHUB_LIFETIMEBOUND { return const_cast<Result*>(this)->checked(); }
+  T* operator->() PROCESSHUB_LIFETIMEBOUND { return &checked(); }
+  const T* operator->() const PROCESSHUB_LIFETIMEBOUND { return &const_cast<Result*>(this)->checked(); }
 
-  const Error& error() const {
-    if (ok()) throw std::logic_error("processhub::Result: error() was called on a successful result");
-    return *std::get_if<1>(&state_);
-  }
+  const Error& error() const PROCESSHUB_LIFETIMEBOUND { return failure(); }
+#endif
 
  private:
   friend struct detail::ResultAccess;
@@ -139,8 +202,20 @@ class Result {
   Result(std::in_place_t, Maker maker) : state_(std::in_place_index<0>, maker) {}
 
   T& checked() {
-    if (!ok()) throw_failure();
+    if (!has_value()) throw_failure();
     return *std::get_if<0>(&state_);
+  }
+  const Error& failure() const {
+    if (has_value()) throw std::logic_error("processhub::Result: error() was called on a successful result");
+    return *std::get_if<1>(&state_);
+  }
+  template <class Value>
+  static Value&& detached(Value&& value) {
+    static_assert(
+        !detail::kHasViews<T>,
+        "this value has a string_view, which may point into its Result: give the Result a name, and "
+        "keep it as long as the value");
+    return std::forward<Value>(value);
   }
   /// Apart, so that checked() is inlined.
   [[noreturn, gnu::cold]] void throw_failure() const {
@@ -154,7 +229,7 @@ class Result {
 
 /// Success without a value, or an Error.
 template <>
-class Result<void> {
+class PROCESSHUB_NODISCARD Result<void> {
  public:
   using value_type = void;
 
@@ -163,18 +238,25 @@ class Result<void> {
   Result(Error error) : error_(std::move(error)) {}
   Result(ErrorCode code, std::string message) : error_(Error{code, std::move(message)}) {}
 
-  bool ok() const { return !error_; }
+  bool has_value() const { return !error_; }
+  bool ok() const { return has_value(); }
   explicit operator bool() const { return ok(); }
   /// Throws std::logic_error for an error, as Result<T>::value() does.
   void value() const {
     if (error_) throw std::logic_error("processhub::Result: value() of a failure: " + error_->message);
   }
-  const Error& error() const {
+#if PROCESSHUB_DETAIL_LEVEL_5
+  const Error& error() const& { return failure(); }
+  Error error() const&& { return failure(); }
+#else
+  const Error& error() const PROCESSHUB_LIFETIMEBOUND { return failure(); }
+#endif
+
+ private:
+  const Error& failure() const {
     if (ok()) throw std::logic_error("processhub::Result: error() was called on a successful result");
     return *error_;
   }
-
- private:
   std::optional<Error> error_{};
 };
 

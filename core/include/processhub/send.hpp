@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "processhub/short_text.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub {
@@ -17,7 +18,7 @@ struct SendOptions {
   std::chrono::milliseconds after{0};        ///< it is handled no earlier
   std::chrono::milliseconds timeout{5'000};  ///< for the store to take it; not used by workers
   /// Up to 255 bytes. The receiver gets one message for each key, for key_retention. Empty: no key.
-  std::string_view idempotency_key{};
+  ShortText idempotency_key{};
 };
 
 namespace detail {
@@ -43,7 +44,7 @@ struct BracedSendOptions {
 
   Span after{};
   Span timeout{SendOptions().timeout};
-  std::string_view idempotency_key{};
+  ShortText idempotency_key{};
 };
 // NOLINTEND(google-explicit-constructor)
 

@@ -16,6 +16,7 @@ namespace detail {
 /// A msgpack value of any type. It is embedded as it is, so that tools show and mask its fields.
 struct EncodedValue {
   Bytes bytes{};  ///< empty: nil
+  std::string_view packed() const { return bytes.empty() ? std::string_view("\xc0") : bytes; }
 };
 template <>
 struct Form<EncodedValue> {
@@ -44,7 +45,7 @@ struct StoredError {
 /// The value may come from another version of its type, so unknown fields are skipped.
 template <class R>
 Result<R> decode_stored(const EncodedValue& value) {
-  return decode_state<R>(value.bytes.empty() ? std::string_view("\xc0") : std::string_view(value.bytes));
+  return decode_state<R>(value.packed());
 }
 
 }  // namespace detail
@@ -59,11 +60,14 @@ struct SendAnswer {
   PROCESSHUB_FIELDS(label, value, error)
 
   /// What the handler has returned. The reason "dropped": an operator has dropped the message, and it was not
-  /// handled. `no_reply`: it was handled, and the answer is no R.
+  /// handled. `no_reply`: it was handled, and the answer is no R. Its `string_view` fields are as in
+  /// TopicMessage::as().
   template <class R = void>
-  Result<R> result() const {
+  Result<R> result() PROCESSHUB_DETAIL_CONST {
     if (error) return error->error();
-    auto decoded = detail::decode_stored<R>(value);
+    const detail::ReadsState any_version;
+    auto decoded = PROCESSHUB_DETAIL_LEVEL_5 ? detail::decode_owned<R>(value.packed())
+                                             : processhub::decode<R>(value.packed());
     if (decoded) return decoded;
     return {ErrorCode::no_reply,
             "the message was handled, but its answer has an unexpected type: " + decoded.error().message};

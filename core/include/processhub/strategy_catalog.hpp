@@ -37,13 +37,17 @@ struct StrategySet {
 class PROCESSHUB_API StrategyCatalog {
  public:
   // A repeated name replaces the earlier row.
-  StrategyCatalog& add_distribution(std::string name, StrategyFactory<Distribution> make);
-  StrategyCatalog& add_redundancy(std::string name, StrategyFactory<Redundancy> make);
-  StrategyCatalog& add_migration(std::string name, StrategyFactory<Migration> make);
-  StrategyCatalog& add_synchronization(std::string name, StrategyFactory<Synchronization> make);
-  StrategyCatalog& add_partition_tolerance(std::string name, StrategyFactory<PartitionTolerance> make);
+  StrategyCatalog& add_distribution(std::string name,
+                                    StrategyFactory<Distribution> make) PROCESSHUB_LIFETIMEBOUND;
+  StrategyCatalog& add_redundancy(std::string name,
+                                  StrategyFactory<Redundancy> make) PROCESSHUB_LIFETIMEBOUND;
+  StrategyCatalog& add_migration(std::string name, StrategyFactory<Migration> make) PROCESSHUB_LIFETIMEBOUND;
+  StrategyCatalog& add_synchronization(std::string name,
+                                       StrategyFactory<Synchronization> make) PROCESSHUB_LIFETIMEBOUND;
+  StrategyCatalog& add_partition_tolerance(std::string name,
+                                           StrategyFactory<PartitionTolerance> make) PROCESSHUB_LIFETIMEBOUND;
   /// Every row of another catalog.
-  StrategyCatalog& add(const StrategyCatalog& rows);
+  StrategyCatalog& add(const StrategyCatalog& rows) PROCESSHUB_LIFETIMEBOUND;
 
   /// Builds what the config names. The error says which kind, name or option is wrong and what exists.
   Result<StrategySet> build(const HubConfig& config) const;

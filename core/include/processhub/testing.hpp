@@ -69,7 +69,7 @@ class Verdict {
   Verdict() = default;
   explicit Verdict(std::string problem) : problem_(std::move(problem)) {}
   explicit operator bool() const { return problem_.empty(); }
-  const std::string& str() const { return problem_; }  ///< empty: fine
+  const std::string& str() const PROCESSHUB_LIFETIMEBOUND { return problem_; }  ///< empty: fine
 
  private:
   std::string problem_{};

@@ -5,12 +5,14 @@
 #include <string_view>
 #include <vector>
 
+#include "processhub/detail/api_level.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
+#include "processhub/short_text.hpp"
 
 namespace processhub {
 
-/// Trivially copyable: it refers to the name it was given.
+/// A plain value, which holds a copy of the name that it was given.
 class To {
  public:
   enum class Which : std::uint8_t { active, any, node, all };
@@ -25,13 +27,13 @@ class To {
   static constexpr To node(std::string_view name) { return To(Which::node, name); }
 
   constexpr Which which() const { return which_; }
-  constexpr std::string_view name() const { return name_; }
+  constexpr std::string_view name() const PROCESSHUB_LIFETIMEBOUND { return name_; }
 
  private:
   constexpr explicit To(Which which, std::string_view name = {}) : which_(which), name_(name) {}
 
   Which which_ = Which::active;
-  std::string_view name_{};
+  ShortText name_{};
 };
 
 inline constexpr To To::any{Which::any};

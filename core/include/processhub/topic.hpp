@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "processhub/detail/answer.hpp"
 #include "processhub/export.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
@@ -35,13 +36,14 @@ struct TopicMessage {
   bool reliable = false;
   std::uint64_t order = 0;  ///< counts what this node published under any topic; reliable ones separately
 
-  /// Errors: no_such_message, if it is of another type or does not fit it.
+  /// Errors: no_such_message, if it is of another type or does not fit it. The `string_view` fields of M
+  /// point into `body`; with PROCESSHUB_API_LEVEL=5, into the Result.
   template <class M>
-  Result<M> as() const {
+  Result<M> as() PROCESSHUB_DETAIL_CONST {
     if (message != message_name<M>())
       return {ErrorCode::no_such_message,
               "'" + message + "' is not a '" + std::string(message_name<M>()) + "'"};
-    return decode<M>(body);
+    return PROCESSHUB_DETAIL_LEVEL_5 ? detail::decode_owned<M>(body) : processhub::decode<M>(body);
   }
 };
 

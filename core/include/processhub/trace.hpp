@@ -16,6 +16,7 @@
 
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
+#include "processhub/short_text.hpp"
 #include "processhub/to.hpp"
 
 namespace processhub {
@@ -35,7 +36,7 @@ struct PROCESSHUB_API Trace {
   /// A new one, with random numbers.
   static Trace start();
   /// The same request, another caller.
-  Trace next() const;
+  PROCESSHUB_NODISCARD Trace next() const;
   /// From the header `traceparent`, "00-<32 hex digits>-<16>-<2>"; later versions may be longer. Errors:
   /// invalid.
   static Result<Trace> parse(std::string_view traceparent);
@@ -43,7 +44,7 @@ struct PROCESSHUB_API Trace {
   std::string str() const;
   /// The same trace with the header `tracestate`. Malformed entries are dropped, and so are those beyond 512
   /// bytes.
-  Trace with_state(std::string_view tracestate) const;
+  PROCESSHUB_NODISCARD Trace with_state(std::string_view tracestate) const;
   /// As such a header; empty if there is none. A process remembers the latest 16,384 different ones.
   std::string state() const;
 };
@@ -61,7 +62,7 @@ struct CallOptions {
   To to{};  ///< which instance, where a child has several: the active one
   /// Up to 255 bytes. A durable receiver runs its handler once for each key, and gives every later call with
   /// that key the same answer, for key_retention. Any other receiver refuses the call. Empty: no key.
-  std::string_view idempotency_key{};
+  ShortText idempotency_key{};
 };
 
 /// The trace of what this thread does now: in a handler, and in the continuation of a call made there, that
@@ -71,7 +72,7 @@ PROCESSHUB_API const Trace& present_trace();
 /// What this thread calls and casts while the scope lives carries this trace; with none, none.
 class PROCESSHUB_API TraceScope {
  public:
-  explicit TraceScope(const Trace& trace);
+  PROCESSHUB_NODISCARD explicit TraceScope(const Trace& trace);
   TraceScope(const TraceScope&) = delete;
   TraceScope& operator=(const TraceScope&) = delete;
   ~TraceScope();

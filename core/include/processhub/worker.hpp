@@ -146,13 +146,13 @@ class PROCESSHUB_API WorkerTypes {
  public:
   /// Workers are constructed from their `Args` if the class declares that type, else without arguments.
   template <class W>
-  WorkerTypes& add(std::string type) {
+  WorkerTypes& add(std::string type) PROCESSHUB_LIFETIMEBOUND {
     return add<W>(std::move(type), detail::Construct<W>());
   }
   /// Workers come from `factory()` or `factory(const Args&)`, which returns a std::unique_ptr<W>. It is
   /// called for each activation, on several threads at once. What it refers to must outlive the hub.
   template <class W, class Factory>
-  WorkerTypes& add(std::string type, Factory factory) {
+  WorkerTypes& add(std::string type, Factory factory) PROCESSHUB_LIFETIMEBOUND {
     return add(class_of<W>(std::move(type), std::move(factory)));
   }
   /// An entity type: a message to "TYPE/KEY" activates a worker of this class, which nobody has to start.
@@ -162,32 +162,32 @@ class PROCESSHUB_API WorkerTypes {
   }
   /// The same with a factory, as for add().
   template <class W, class Factory>
-  WorkerTypes& entity(std::string type, EntityOptions options, Factory factory) {
+  WorkerTypes& entity(std::string type, EntityOptions options, Factory factory) PROCESSHUB_LIFETIMEBOUND {
     auto c = class_of<W>(std::move(type), std::move(factory));
     c.entity = options;
     return add(std::move(c));
   }
   template <class W, class Factory>
-  requires(!std::is_convertible_v<Factory, EntityOptions>) WorkerTypes& entity(std::string type,
-                                                                               Factory factory) {
+  requires(!std::is_convertible_v<Factory, EntityOptions>)
+      WorkerTypes& entity(std::string type, Factory factory) PROCESSHUB_LIFETIMEBOUND {
     return entity<W>(std::move(type), EntityOptions(), std::move(factory));
   }
   /// A workflow type: W has `Flow<Output> run(Steps&, Input)`, and may receive these signals. Both functions
   /// need <processhub/workflow.hpp>.
   template <class W, class... Signals>
-  WorkerTypes& workflow(std::string type, WorkflowOptions options = {});
+  WorkerTypes& workflow(std::string type, WorkflowOptions options = {}) PROCESSHUB_LIFETIMEBOUND;
   /// `factory()` returns a W or a std::unique_ptr<W>. It is called for each replay, on several threads at
   /// once.
   template <class W, class... Signals, class Factory>
-  WorkerTypes& workflow(std::string type, WorkflowOptions options, Factory factory);
+  WorkerTypes& workflow(std::string type, WorkflowOptions options, Factory factory) PROCESSHUB_LIFETIMEBOUND;
   /// Registers a class built by hand. A repeated type name or two handlers of one name make `error()`
   /// non-empty.
-  WorkerTypes& add(WorkerClass worker_class);
+  WorkerTypes& add(WorkerClass worker_class) PROCESSHUB_LIFETIMEBOUND;
 
   std::shared_ptr<const WorkerClass> find(std::string_view type) const;
   std::vector<std::string> names() const;
   /// The first registration mistake; Hub::start refuses with it.
-  const std::string& error() const { return error_; }
+  const std::string& error() const PROCESSHUB_LIFETIMEBOUND { return error_; }
   /// What works, and is often not meant: one line each. Hub::start logs them.
   std::vector<std::string> doubts() const;
 
@@ -276,7 +276,7 @@ class PROCESSHUB_API WorkerTypes {
     }
   }
   template <class Args>
-  static Args read_args(const Bytes& bytes) {
+  static Args read_args(std::string_view bytes) {
     if constexpr (requires { Args{}; })
       if (bytes.empty()) return Args{};
     auto args = decode<Args>(bytes);
@@ -293,7 +293,16 @@ class PROCESSHUB_API WorkerTypes {
     auto shared = std::make_shared<const Factory>(std::move(factory));  // it may be impossible to copy
     if constexpr (takes_args) {
       incomplete.inspect<Args>();
-      c.make = [shared](const Bytes& args) -> std::unique_ptr<W> { return (*shared)(read_args<Args>(args)); };
+      c.make = [shared](const Bytes& args) -> std::unique_ptr<W> {
+        if constexpr (detail::HasViews<Args>) {
+          detail::KeptBytes kept(args);
+          std::unique_ptr<W> worker = (*shared)(read_args<Args>(kept.view()));
+          if (worker) static_cast<Worker&>(*worker).args_ = std::move(kept);
+          return worker;
+        } else {
+          return (*shared)(read_args<Args>(args));
+        }
+      };
       c.check_args = detail::ArgsCheck{&detail::check_as<Args>, &detail::shape_of<Args>};
     } else if constexpr (detail::kMakes<Factory, W>) {
       c.make = [shared](const Bytes&) -> std::unique_ptr<W> { return (*shared)(); };

@@ -63,6 +63,7 @@ class PROCESSHUB_API Worker {
 
  private:
   friend class WorkerContext;
+  friend class WorkerTypes;
   friend struct detail::TaskAccess;
   friend struct detail::StateAccess;
   detail::TaskSet& tasks() {
@@ -72,6 +73,7 @@ class PROCESSHUB_API Worker {
   WorkerContext* context_ = nullptr;
   std::unique_ptr<detail::TaskSet> tasks_{};  // made for the first
   std::unique_ptr<detail::NewerState> newer_{};
+  detail::KeptBytes args_{};  ///< what string_views in its Args point into
 };
 
 }  // namespace processhub

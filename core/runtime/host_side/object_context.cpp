@@ -72,7 +72,7 @@ void ObjectContext::call_raw(std::string_view to, std::string_view message, Byte
                              const CallOptions& options, std::function<void(Result<Bytes>)> then) {
   const TraceScope scope(options.trace ? options.trace : Trace(present_trace()));
   request("call", expect_answer(std::move(then)), to, message, host::Binary{body}, options.timeout, false,
-          options.retry, host::target_of(options.to), options.idempotency_key);
+          options.retry, host::target_of(options.to), std::string_view(options.idempotency_key));
 }
 
 void ObjectContext::send_for_answer_raw(std::string_view to, std::string_view message, Bytes body,
@@ -81,7 +81,8 @@ void ObjectContext::send_for_answer_raw(std::string_view to, std::string_view me
 }
 
 void ObjectContext::send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) {
-  ask<void>("send", to, message, host::Binary{body}, in_range(options.after), options.idempotency_key);
+  ask<void>("send", to, message, host::Binary{body}, in_range(options.after),
+            std::string_view(options.idempotency_key));
 }
 
 void ObjectContext::publish_raw(std::string_view topic, std::string_view message, Bytes body,

@@ -46,7 +46,7 @@ Trace Frame::trace() {
   return Trace{id, span, flags}.with_state(text());
 }
 
-std::optional<Target> target_of(To to) {
+std::optional<Target> target_of(const To& to) {
   return to.which() == To::Which::active ? std::nullopt : std::optional(Target{to.which(), to.name()});
 }
 

@@ -183,7 +183,7 @@ class Frame {
   std::string_view kind_;
 };
 
-std::optional<Target> target_of(To to);
+std::optional<Target> target_of(const To& to);
 void append_trace(Bytes& out, const Trace& trace);
 
 }  // namespace processhub::runtime::host

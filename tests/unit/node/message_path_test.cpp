@@ -18,7 +18,7 @@ TEST_CASE("message path: direct only to a local worker with no earlier message o
 
 TEST_CASE("message path: what a batch cannot express becomes a command") {
   CHECK(choose_path({.retry = true}, kLocalCall) == MessagePath::command);
-  CHECK(choose_path({.to = To::any}, kLocalCall) == MessagePath::command);
+  CHECK(choose_path({.to = protocol::target_of(To::any)}, kLocalCall) == MessagePath::command);
   CHECK(choose_path({"x", "m"}, {.is_traced = true}) == MessagePath::command);
   CHECK(choose_path({"x", "m", Bytes(5'000, 'b')}, {}) == MessagePath::command);
 }

@@ -108,8 +108,8 @@ const Operation& SimCluster::call(std::string_view name, const std::string& id, 
   if (body.starts_with('@')) operation.booking = body;
   const auto answer = std::make_shared<CallTo>(
       [this, &operation](const Result<Bytes>& result) { operations_.complete(operation, result); });
-  runtime::OutgoingMessage call{id,    message, std::move(body), timeout,       false,
-                                retry, to,      caller,          std::move(key)};
+  runtime::OutgoingMessage call{
+      id, message, std::move(body), timeout, false, retry, protocol::target_of(to), caller, std::move(key)};
   if (const auto client = clients_.find(name); client != clients_.end())
     client->second->call(std::move(call), answer);
   else if (auto* driver = node(name).driver())
@@ -121,7 +121,7 @@ const Operation& SimCluster::cast(std::string_view name, const std::string& id, 
                                   Bytes body, To to) {
   auto& operation = new_message(name, OpKind::cast, id, {}, body);
   runtime::OutgoingMessage cast{
-      .id = id, .message = message, .body = std::move(body), .to = to, .caller = caller};
+      .id = id, .message = message, .body = std::move(body), .to = protocol::target_of(to), .caller = caller};
   if (const auto client = clients_.find(name); client != clients_.end())
     note_refusal(operation, client->second->cast(std::move(cast)));
   else if (auto* driver = node(name).driver())

@@ -1,6 +1,7 @@
 // The type of a call's answer, and how its bytes become a Result. For the headers that make calls.
 #pragma once
 
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -55,7 +56,7 @@ struct ResultAccess {
 
   /// The result owns a copy of the bytes, which the string_views of its value point into.
   template <class R>
-  static Result<R> decode_keeping(const Bytes& bytes) {
+  static Result<R> decode_keeping(std::string_view bytes) {
     KeptBytes kept(bytes);
     auto result = decode<R>(kept.view());
     result.kept_ = std::move(kept);
@@ -67,7 +68,12 @@ template <class R>
 concept Borrows = std::is_class_v<R> && kMayBorrow<R> && borrows_bytes<R, true>();
 
 template <class R>
-Result<R> decode_owned(const Bytes& bytes) {
+concept HasViews = std::is_class_v<R> && kMayBorrow<R> && borrows_bytes<R, false>();
+template <HasViews T>
+inline constexpr bool kHasViews<T> = true;
+
+template <class R>
+Result<R> decode_owned(std::string_view bytes) {
   if constexpr (Borrows<R>)
     return ResultAccess::decode_keeping<R>(bytes);
   else

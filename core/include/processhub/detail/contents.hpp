@@ -70,10 +70,10 @@ constexpr bool contains_table() {
 template <class T, bool kUnknown, int kDepth = 0>
 constexpr bool borrows_bytes() {
   constexpr int kDeepest = 8;
-  if constexpr (std::is_same_v<T, std::string_view> || std::is_pointer_v<T> ||
+  if constexpr (std::is_same_v<T, std::string_view> || std::is_same_v<T, const char*> ||
                 full_type_name<T>().starts_with("std::span<")) {
     return true;
-  } else if constexpr (kDepth == kDeepest || HasCodec<T> ||
+  } else if constexpr (kDepth == kDeepest || std::is_pointer_v<T> || HasCodec<T> ||
                        (std::is_class_v<T> && !HasFields<T> && !kIsStandard<T>)) {
     return kUnknown;
   } else {

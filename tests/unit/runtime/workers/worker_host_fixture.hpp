@@ -159,7 +159,7 @@ class Recorder : public WorkerEvents {
   void broadcast_from_worker(std::string_view, std::string_view, Bytes, bool) override {}
   ChildWatch& watch() override { throw std::logic_error("this fixture has no registry"); }
   HubPort& hub() override { throw std::logic_error("this fixture has no hub"); }
-  void cast_from_worker(std::string_view to, std::string_view message, Bytes&& body, To) override {
+  void cast_from_worker(std::string_view to, std::string_view message, Bytes&& body, const To&) override {
     PostedMessage m{{std::string(message), std::move(body)}};
     host->deliver(routes.at(std::string(to)), std::move(m));
   }
