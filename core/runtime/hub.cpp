@@ -4,6 +4,7 @@
 #include "core/api/outcomes.hpp"
 #include "core/api/sending.hpp"
 #include "core/runtime/calls/let_go.hpp"
+#include "core/runtime/calls/moved_from.hpp"
 #include "core/runtime/hub_impl.hpp"
 #include "core/runtime/hub_parts.hpp"
 #include "processhub/hub.hpp"
@@ -35,17 +36,19 @@ Hub& Hub::operator=(Hub&& other) noexcept {
 }
 Hub::~Hub() { runtime::let_go(std::move(impl_)); }
 
-NodeId Hub::node() const { return impl_->node().id(); }
-const std::string& Hub::hub_id() const { return impl_->hub_id(); }
-std::string Hub::endpoint() const { return impl_->node().endpoint(); }
+NodeId Hub::node() const { return runtime::checked(impl_).node().id(); }
+const std::string& Hub::hub_id() const { return runtime::checked(impl_).hub_id(); }
+std::string Hub::endpoint() const { return runtime::checked(impl_).node().endpoint(); }
 std::string Hub::gateway_url() const {
-  return impl_->gateway() != nullptr ? impl_->gateway()->url() : std::string();
+  return runtime::checked(impl_).gateway() != nullptr ? impl_->gateway()->url() : std::string();
 }
 bool Hub::wait_joined(std::chrono::milliseconds timeout) const {
-  return impl_->at_hub_priority([&] { return impl_->node().cluster().wait_joined(timeout); });
+  return runtime::checked(impl_).at_hub_priority(
+      [&] { return impl_->node().cluster().wait_joined(timeout); });
 }
 
 Future<StartResult> Hub::start_children(std::vector<ChildSpec> specs, StartOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Start{std::move(specs), std::move(options)});
 }
 Future<StartResult> Hub::start_child(ChildSpec spec, StartOptions options) {
@@ -54,18 +57,23 @@ Future<StartResult> Hub::start_child(ChildSpec spec, StartOptions options) {
   return start_children(std::move(specs), std::move(options));
 }
 Future<StopResult> Hub::stop_children(std::vector<std::string> ids, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Stop{StopBy::ids, std::move(ids), options});
 }
 Future<StopResult> Hub::stop_child(std::string id, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Stop{StopBy::ids, {std::move(id)}, options});
 }
 Future<StopResult> Hub::stop_by_prefix(std::string prefix, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Stop{StopBy::prefix, {std::move(prefix)}, options});
 }
 Future<StopResult> Hub::stop_by_tag(std::string tag, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Stop{StopBy::tag, {std::move(tag)}, options});
 }
 Future<StopResult> Hub::stop_children_of(std::string parent, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Stop{StopBy::parent, {std::move(parent)}, options});
 }
 Future<StartResult> Hub::ensure_children(std::vector<ChildSpec> specs, StartOptions options) {
@@ -78,44 +86,61 @@ Future<StartResult> Hub::ensure_child(ChildSpec spec, StartOptions options) {
   return ensure_children(std::move(specs), std::move(options));
 }
 Future<void> Hub::join(std::string endpoint, std::chrono::milliseconds timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Join{std::move(endpoint), timeout});
 }
 Future<void> Hub::migrate(std::string id, std::string node, std::chrono::milliseconds timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Migrate{std::move(id), std::move(node), timeout});
 }
 Future<void> Hub::update_metadata(std::string id, Metadata metadata) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::UpdateMetadata{std::move(id), std::move(metadata)});
 }
-Future<void> Hub::reset_cluster_size() { return impl_->ask(request::ResetClusterSize{}); }
-Future<void> Hub::forget(std::string node) { return impl_->ask(request::Forget{std::move(node)}); }
-Future<void> Hub::restart_child(std::string id) { return impl_->ask(request::Restart{std::move(id)}); }
+Future<void> Hub::reset_cluster_size() {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->ask(request::ResetClusterSize{});
+}
+Future<void> Hub::forget(std::string node) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->ask(request::Forget{std::move(node)});
+}
+Future<void> Hub::restart_child(std::string id) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->ask(request::Restart{std::move(id)});
+}
 
 std::optional<ChildInfo> Hub::lookup(std::string_view id) const {
-  return impl_->node().registry().lookup(id);
+  return runtime::checked(impl_).node().registry().lookup(id);
 }
 std::optional<WorkerRef> Hub::active_of(std::string_view id) const {
-  return impl_->node().registry().active_of(id);
+  return runtime::checked(impl_).node().registry().active_of(id);
 }
 std::vector<Instance> Hub::instances(std::string_view id) const {
-  return impl_->node().registry().instances(id);
+  return runtime::checked(impl_).node().registry().instances(id);
 }
-std::vector<ChildInfo> Hub::list(Scope scope) const { return impl_->list(scope); }
-std::vector<ChildInfo> Hub::by_tag(std::string_view tag) const { return impl_->by_tag(tag); }
-std::vector<ChildInfo> Hub::by_metadata(const Metadata& wanted) const { return impl_->by_metadata(wanted); }
-std::vector<ChildInfo> Hub::children_of(std::string_view parent) const { return impl_->children_of(parent); }
-std::string Hub::dump() const { return impl_->dump(); }
-HubStatus Hub::status() const { return impl_->status(); }
+std::vector<ChildInfo> Hub::list(Scope scope) const { return runtime::checked(impl_).list(scope); }
+std::vector<ChildInfo> Hub::by_tag(std::string_view tag) const { return runtime::checked(impl_).by_tag(tag); }
+std::vector<ChildInfo> Hub::by_metadata(const Metadata& wanted) const {
+  return runtime::checked(impl_).by_metadata(wanted);
+}
+std::vector<ChildInfo> Hub::children_of(std::string_view parent) const {
+  return runtime::checked(impl_).children_of(parent);
+}
+std::string Hub::dump() const { return runtime::checked(impl_).dump(); }
+HubStatus Hub::status() const { return runtime::checked(impl_).status(); }
 Metrics Hub::metrics() const {
-  return impl_->at_hub_priority([&] { return impl_->metrics(); });
+  return runtime::checked(impl_).at_hub_priority([&] { return impl_->metrics(); });
 }
-bool Hub::is_locked() const { return impl_->node().cluster().is_locked(); }
-bool Hub::is_partitioned() const { return impl_->node().cluster().is_partitioned(); }
+bool Hub::is_locked() const { return runtime::checked(impl_).node().cluster().is_locked(); }
+bool Hub::is_partitioned() const { return runtime::checked(impl_).node().cluster().is_partitioned(); }
 std::vector<NodeInfo> Hub::nodes(bool include_local, bool include_down) const {
-  return impl_->nodes(include_local, include_down);
+  return runtime::checked(impl_).nodes(include_local, include_down);
 }
 
 Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes body,
                             std::chrono::milliseconds timeout, bool named) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->call_raw(id, message, std::move(body), in_range(timeout), named, nullptr);
 }
 Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes body,
@@ -126,6 +151,7 @@ Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes
 }
 void Hub::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                     std::shared_ptr<detail::CallSink> answered) {
+  if (!impl_) return runtime::MovedFrom::finish(*answered);
   std::optional<TraceScope> scope;
   if (options.trace) scope.emplace(options.trace);
   impl_->listener().call(runtime::outgoing_call(id, message, std::move(body), options, false),
@@ -139,60 +165,82 @@ Future<void> Hub::send_raw(std::string_view id, std::string_view message, Bytes 
   return Future<void>(stored);
 }
 Result<void> Hub::cast_raw(std::string_view id, std::string_view message, Bytes body) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->listener().cast({id, message, std::move(body)});
 }
 Result<void> Hub::broadcast_raw(std::string_view tag, std::string_view message, Bytes body) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->listener().broadcast(tag, message, std::move(body));
 }
 
 Result<void> Hub::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->listener().cast(
       {.id = id, .message = message, .body = std::move(body), .to = protocol::target_of(to)});
 }
 Result<void> Hub::broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->listener().broadcast(tag, message, std::move(body), to.which() == To::Which::all);
 }
 
 Result<void> Hub::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                               PublishOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   if (auto good = check_publication(topic, message, body); !good) return good;
   return impl_->node().ingress().tell(
       event::PublishTopic{std::string(topic), std::string(message), std::move(body), options.reliable});
 }
 Result<SubscriptionId> Hub::subscribe(std::string_view pattern, TopicHandler handler) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->subscribe(pattern, std::move(handler));
 }
-void Hub::unsubscribe(SubscriptionId subscription) { impl_->unsubscribe(subscription); }
+void Hub::unsubscribe(SubscriptionId subscription) {
+  if (!impl_) return;
+  impl_->unsubscribe(subscription);
+}
 
 Result<void> Hub::register_hooks(std::vector<Hook> hooks) {
+  if (!impl_) return runtime::MovedFrom();
   if (impl_->home().left()) return runtime::HomeProcess::error();
   return impl_->at_hub_priority([&] { return impl_->hooks().add(std::move(hooks)); });
 }
 std::size_t Hub::cancel_hooks(const std::vector<std::string>& ids) {
-  return impl_->home().left() ? 0 : impl_->at_hub_priority([&] { return impl_->hooks().cancel(ids); });
+  return runtime::checked(impl_).home().left()
+             ? 0
+             : impl_->at_hub_priority([&] { return impl_->hooks().cancel(ids); });
 }
 std::vector<HookInfo> Hub::hooks() const {
-  return impl_->home().left() ? std::vector<HookInfo>{}
-                              : impl_->at_hub_priority([&] { return impl_->hooks().list(); });
+  return runtime::checked(impl_).home().left()
+             ? std::vector<HookInfo>{}
+             : impl_->at_hub_priority([&] { return impl_->hooks().list(); });
 }
 void Hub::on_event(std::string name, EventHandler handler) {
-  if (!impl_->home().left())
+  if (!runtime::checked(impl_).home().left())
     impl_->at_hub_priority([&] { impl_->hooks().on_event(std::move(name), std::move(handler)); });
 }
 Result<void> Hub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->submit(request::Dispatch{std::move(name), std::move(body), scope, priority}, {});
 }
 
 Future<std::uint64_t> Hub::lock(std::string reason, int level, WhileLocked below) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Lock{std::move(reason), level, below == WhileLocked::discard});
 }
-Future<void> Hub::unlock(std::uint64_t token) { return impl_->ask(request::Unlock{token}); }
+Future<void> Hub::unlock(std::uint64_t token) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->ask(request::Unlock{token});
+}
 
 Result<void> Hub::promote(std::string name, std::string endpoint) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->promote(std::move(name), std::move(endpoint));
 }
-Result<void> Hub::stop() { return impl_->stop(); }
-void Hub::wait_for_signal() { impl_->wait_for_signal(); }
-std::string Hub::termination_reason() const { return impl_->termination_reason(); }
+Result<void> Hub::stop() {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->stop();
+}
+void Hub::wait_for_signal() { runtime::checked(impl_).wait_for_signal(); }
+std::string Hub::termination_reason() const { return runtime::checked(impl_).termination_reason(); }
 
 }  // namespace processhub

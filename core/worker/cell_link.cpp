@@ -1,5 +1,6 @@
 #include "core/worker/cell_link.hpp"
 
+#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,14 @@ namespace processhub {
 detail::WorkerLink* detail::current_worker_link() {
   if (runtime::hosted_turn != nullptr) return &runtime::hosted_turn->worker_link();
   return runtime::running_code.turn != nullptr ? runtime::running_code.turn->link().get() : nullptr;
+}
+
+void detail::spawn_in_turn(Task<> task) {
+  auto* turn = static_cast<runtime::WorkerObject*>(runtime::running_code.turn);
+  if (runtime::hosted_turn == nullptr && turn == nullptr)
+    throw std::logic_error("processhub: a callback can return a Task only inside a worker");
+  TaskAccess::spawn(runtime::hosted_turn != nullptr ? runtime::hosted_turn->worker() : turn->worker(),
+                    std::move(task));
 }
 
 std::uint64_t detail::current_handler() noexcept { return runtime::running_code.handler; }

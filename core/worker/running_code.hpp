@@ -9,6 +9,7 @@
 #include "core/protocol/wire/spec_record.hpp"
 #include "processhub/detail/worker_link.hpp"
 #include "processhub/export.hpp"
+#include "processhub/fwd.hpp"
 
 namespace processhub::runtime {
 
@@ -48,6 +49,7 @@ class HostedTurn {
   virtual ~HostedTurn() = default;
   virtual std::uint64_t object() const = 0;
   virtual processhub::detail::WorkerLink& worker_link() = 0;
+  virtual Worker& worker() = 0;
   /// RunningCode::handler has changed.
   virtual void announce_handler() = 0;
   virtual bool was_undone(std::uint64_t handler) const = 0;

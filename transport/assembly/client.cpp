@@ -8,6 +8,7 @@
 #include "core/node/open_answers.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "core/runtime/calls/let_go.hpp"
+#include "core/runtime/calls/moved_from.hpp"
 #include "core/runtime/operate/signals.hpp"
 #include "processhub/client.hpp"
 #include "processhub/message.hpp"
@@ -145,6 +146,7 @@ Result<Client> Client::connect(ClientConfig config) {
 
 void Client::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                        bool named, std::shared_ptr<detail::CallSink> answered) {
+  if (!impl_) return runtime::MovedFrom::finish(*answered);
   const TraceScope scope(options.trace ? options.trace : present_trace());
   auto call = runtime::outgoing_call(id, message, std::move(body), options, named);
   call.timeout = bounded(options.timeout);
@@ -173,15 +175,18 @@ Future<void> Client::send_raw(std::string_view id, std::string_view message, Byt
 }
 
 Result<void> Client::cast_raw(std::string_view id, std::string_view message, Bytes body) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->engine().cast({id, message, std::move(body)});
 }
 
 Result<void> Client::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->engine().cast(
       {.id = id, .message = message, .body = std::move(body), .to = protocol::target_of(to)});
 }
 
 Result<void> Client::broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to) {
+  if (!impl_) return runtime::MovedFrom();
   const protocol::BroadcastArgs args{std::string(tag), std::string(message), std::move(body)};
   return impl_->tell(to.which() == To::Which::all ? "broadcast-all" : "broadcast", encode(args));
 }
@@ -192,6 +197,7 @@ Result<void> Client::broadcast_raw(std::string_view tag, std::string_view messag
 
 Result<void> Client::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                                  PublishOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   if (auto good = check_publication(topic, message, body); !good) return good;
   const protocol::PublishArgs args{std::string(topic), std::string(message), std::move(body),
                                    options.reliable};
@@ -199,6 +205,7 @@ Result<void> Client::publish_raw(std::string_view topic, std::string_view messag
 }
 
 Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler handler, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   if (auto good = check_topic_pattern(pattern); !good) return good.error();
   if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
   const auto id = impl_->engine().topics().add(std::string(pattern), std::move(handler));
@@ -209,11 +216,13 @@ Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler 
 }
 
 void Client::unsubscribe(SubscriptionId subscription) {
+  if (!impl_) return;
   impl_->engine().topics().remove(subscription);
   [[maybe_unused]] const auto asked = impl_->subscribe(kPatience);  // else its news come for nothing
 }
 
 Future<StartResult> Client::start_children(std::vector<ChildSpec> specs, StartOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   for (auto& spec : specs) apply(options, spec);
   options.timeout = bounded(options.timeout);
   auto arguments = json_of(runtime::packed(request::Start{{}, std::move(options)}));
@@ -236,52 +245,66 @@ Future<StartResult> Client::ensure_child(ChildSpec spec, StartOptions options) {
   return ensure_children(std::move(specs), std::move(options));
 }
 Future<StopResult> Client::stop_children_of(std::string parent, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->stop("parent", std::move(parent), options);
 }
 Future<StopResult> Client::stop_children(std::vector<std::string> ids, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->stop("ids", std::move(ids), options);
 }
 Future<StopResult> Client::stop_child(std::string id, StopOptions options) {
   return stop_children({std::move(id)}, options);
 }
 Future<StopResult> Client::stop_by_prefix(std::string prefix, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->stop("prefix", std::move(prefix), options);
 }
 Future<StopResult> Client::stop_by_tag(std::string tag, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->stop("tag", std::move(tag), options);
 }
 Future<void> Client::migrate(std::string id, std::string node, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Migrate{std::move(id), std::move(node), timeout});
 }
 Future<void> Client::join(std::string endpoint, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Join{std::move(endpoint), timeout});
 }
 Future<void> Client::update_metadata(std::string id, const Metadata& metadata, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::UpdateMetadata{std::move(id), metadata}, timeout);
 }
 
 Future<ChildInfo> Client::lookup(std::string_view id, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask<ChildInfo>("lookup", Json{{"id", std::string(id)}}, timeout, assembly::read_child);
 }
 Future<std::vector<ChildInfo>> Client::list(ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->list("list", Json::object(), timeout);
 }
 Future<std::vector<ChildInfo>> Client::by_tag(std::string_view tag, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->list("tag", Json{{"tag", std::string(tag)}}, timeout);
 }
 Future<std::vector<ChildInfo>> Client::by_metadata(const Metadata& wanted, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->list("list", Json{{"metadata", wanted}}, timeout);
 }
 Future<std::vector<ChildInfo>> Client::children_of(std::string_view parent, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   if (parent.empty())
     return Future<std::vector<ChildInfo>>(std::vector<ChildInfo>());  // a node would list all
   return impl_->list("list", Json{{"parent", std::string(parent)}}, timeout);
 }
 Future<std::vector<NodeInfo>> Client::nodes(bool include_down, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask<std::vector<NodeInfo>>("nodes", Json{{"all", include_down}}, timeout,
                                            assembly::read_nodes);
 }
 Future<AdminAnswer> Client::ask(std::string_view verb, Bytes arguments, ms timeout) {
+  if (!impl_) return runtime::MovedFrom();
   return impl_->ask<AdminAnswer>(verb, std::move(arguments), timeout, [](std::string_view answer) {
     if (answer.empty())
       return Result<AdminAnswer>(Error{ErrorCode::unknown, "the node sent an empty answer"});
@@ -289,7 +312,10 @@ Future<AdminAnswer> Client::ask(std::string_view verb, Bytes arguments, ms timeo
   });
 }
 
-NodeId Client::node() const { return impl_->engine().node(); }
-void Client::close() { impl_->engine().close(); }
+NodeId Client::node() const { return runtime::checked(impl_).engine().node(); }
+void Client::close() {
+  if (!impl_) return;
+  impl_->engine().close();
+}
 
 }  // namespace processhub

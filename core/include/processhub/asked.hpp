@@ -7,13 +7,16 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "processhub/child.hpp"
+#include "processhub/detail/task_callbacks.hpp"
 #include "processhub/detail/worker_link.hpp"
 #include "processhub/export.hpp"
+#include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub {
@@ -48,23 +51,24 @@ class AskedState {
   AskedState(const AskedState&) = delete;
   AskedState& operator=(const AskedState&) = delete;
   ~AskedState() {
-    if (answer_ && !heard_ && !*answer_) report_unheard(context_, answer_->error());
+    if (ready() && !heard_ && !answer()) report_unheard(context_, answer().error());
   }
 
-  bool ready() const { return answer_.has_value(); }
+  bool ready() const { return make_answer_ != nullptr; }
   /// As a turn of the worker.
   void finish(Answer answer) {
     answer_.emplace(std::move(answer));
-    for (auto& [then, handler] : std::exchange(then_, {})) {
-      if (was_undone(handler)) continue;
-      continue_handler(handler);
-      then(*answer_);
-    }
-    if (const auto waiting = std::exchange(waiting_, nullptr)) waiting.resume();
+    resume_readers([](const AskedState& state) { return *state.answer_; });
+  }
+  /// The bytes are kept, so each reader can have an answer of its own, even if it cannot be copied.
+  template <Answer (*kDecode)(const Result<Bytes>&)>
+  void finish(Result<Bytes>&& encoded) {
+    encoded_.emplace(std::move(encoded));
+    resume_readers([](const AskedState& state) { return kDecode(*state.encoded_); });
   }
   void then(std::function<void(const Answer&)> f) {
     heard_ = true;
-    if (answer_) return f(*answer_);
+    if (ready()) return f(answer());
     then_.push_back({std::move(f)});
   }
   void wait(std::coroutine_handle<> waiting) {
@@ -72,18 +76,37 @@ class AskedState {
     if (waiting_) return then([waiting](const Answer&) { waiting.resume(); });
     waiting_ = waiting;
   }
-  Answer& answer() {
+  /// It lives as long as this state.
+  const Answer& answer() {
+    if (!answer_) answer_.emplace(own_answer());
     heard_ = true;
     return *answer_;
   }
+  Answer own_answer() {
+    heard_ = true;
+    return make_answer_(*this);
+  }
 
  private:
+  using MakeAnswer = Answer (*)(const AskedState&);
   struct Callback {
     std::function<void(const Answer&)> then{};
     std::uint64_t handler = current_handler();  ///< need not be the one that has asked
   };
 
+  void resume_readers(MakeAnswer make_answer) {
+    make_answer_ = make_answer;
+    for (auto& [then, handler] : std::exchange(then_, {})) {
+      if (was_undone(handler)) continue;
+      continue_handler(handler);
+      then(answer());
+    }
+    if (const auto waiting = std::exchange(waiting_, nullptr)) waiting.resume();
+  }
+
   WorkerContext& context_;
+  MakeAnswer make_answer_ = nullptr;  ///< null: no answer yet
+  std::optional<Result<Bytes>> encoded_{};
   std::optional<Answer> answer_{};
   std::coroutine_handle<> waiting_{};
   std::vector<Callback> then_{};  ///< mostly none: a coroutine waits
@@ -91,7 +114,7 @@ class AskedState {
 };
 
 /// Refers to the state: what is awaited lives as long as the expression.
-template <class T, bool kLast>
+template <class T, bool kIsTemporary>
 struct AskedAwait {
   using Answer = typename AskedState<T>::Answer;
   AskedState<T>& state;
@@ -101,8 +124,10 @@ struct AskedAwait {
   void await_suspend(std::coroutine_handle<> waiting) const { state.wait(waiting); }
   Answer await_resume() const {
     continue_handler(handler);
-    if constexpr (kLast) return std::move(state.answer());
-    return state.answer();
+    if constexpr (kIsTemporary)
+      return state.own_answer();
+    else
+      return state.answer();
   }
 };
 
@@ -117,17 +142,26 @@ class Asked {
 
   explicit Asked(std::shared_ptr<detail::AskedState<T>> state) : state_(std::move(state)) {}
 
-  bool ready() const { return state_->ready(); }
-  /// Calls `f(const Answer&)` once, as a turn of this worker, or at once if the answer is there.
+  // All throw std::logic_error if this object was moved from.
+  bool ready() const { return state().ready(); }
+  /// Calls `f(const Answer&)` once, as a turn of this worker, or at once if the answer is there. If `f`
+  /// returns a Task, that is spawned.
   template <class F>
   void then(F f) const {
-    state_->then(std::move(f));
+    if constexpr (detail::ReturnsTask<F, const Answer&>)
+      state().then(detail::spawning<Answer>(std::move(f)));
+    else
+      state().then(std::move(f));
   }
 
-  detail::AskedAwait<T, false> operator co_await() const& noexcept { return {*state_}; }
-  detail::AskedAwait<T, true> operator co_await() && noexcept { return {*state_}; }
+  detail::AskedAwait<T, false> operator co_await() const& { return {state()}; }
+  detail::AskedAwait<T, true> operator co_await() && { return {state()}; }
 
  private:
+  detail::AskedState<T>& state() const {
+    if (!state_) throw std::logic_error("processhub: this Asked was moved from");
+    return *state_;
+  }
   std::shared_ptr<detail::AskedState<T>> state_;
 };
 

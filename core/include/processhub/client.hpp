@@ -5,7 +5,7 @@
 //
 // Threads: all members may be called from any thread, but call_all() and subscribe() not in a worker. One
 // thread of the client carries everything, a second one runs callbacks of futures; neither ever runs in the
-// caller. Movable; the destructor does as close().
+// caller. Movable, with the same rules as a Hub; the destructor does as close().
 //
 // Errors: every request ends once, at most half a second after its deadline. `delivered(error)` tells what is
 // known of the message. A request that no node could be found for in time ends `refused` and was not sent;
@@ -146,6 +146,10 @@ class PROCESSHUB_API Client {
   /// subscription.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler, ms timeout = kPatience);
+  template <detail::RejectedTask<const TopicMessage&> F>
+  void subscribe(std::string_view, F, ms = {}) {
+    detail::reject_task<F, const TopicMessage&>();
+  }
   void unsubscribe(SubscriptionId subscription);
 
   /// `named`: the answer carries field names (a msgpack map).

@@ -11,10 +11,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "processhub/detail/task_callbacks.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub {
@@ -136,6 +138,7 @@ class CallSink {
 };
 }  // namespace detail
 
+/// A Future that was moved from is ready, with the error `invalid`.
 template <class T>
 class PROCESSHUB_NODISCARD Future {
  public:
@@ -144,9 +147,10 @@ class PROCESSHUB_NODISCARD Future {
   explicit Future(Result<T> value) : Future() { state_->complete_quietly(value); }
   explicit Future(std::shared_ptr<detail::FutureState<T>> state) : state_(std::move(state)) {}
 
-  bool ready() const { return state_->is_ready(); }
+  bool ready() const { return !state_ || state_->is_ready(); }
   /// Waits for the answer. Every request has a deadline of its own, so this ends.
   Result<T> get() const {
+    if (!state_) return moved_from();
     if (!ready() && detail::inside_worker())
       return {ErrorCode::would_block, "a worker must not wait for a future"};
     state_->wait_until(std::chrono::steady_clock::time_point::max());
@@ -156,7 +160,7 @@ class PROCESSHUB_NODISCARD Future {
   template <class Rep, class Period>
   std::optional<Result<T>> wait_for(std::chrono::duration<Rep, Period> time) const {
     using Clock = std::chrono::steady_clock;
-    if (ready()) return state_->value();
+    if (ready()) return get();
     if (detail::inside_worker() || time.count() <= 0) return std::nullopt;
     // The clock would overflow with the max() of a duration.
     const bool is_endless = std::chrono::duration<double>(time) >= std::chrono::years(100);
@@ -168,15 +172,23 @@ class PROCESSHUB_NODISCARD Future {
   /// Calls `callback` once with the answer: at once on this thread if it is there, else on the hub's callback
   /// pool.
   void then(std::function<void(const Result<T>&)> callback) const {
+    if (!state_) return callback(moved_from());
     if (!state_->add_callback(callback)) callback(state_->value());
+  }
+  template <detail::RejectedTask<const Result<T>&> F>
+  void then(F) const {
+    detail::reject_task<F, const Result<T>&>();
   }
   /// Yields the Result<T>. A worker's Task continues as a turn of the worker, any other coroutine on the
   /// hub's callback pool. For Boost.Asio see <processhub/asio.hpp>.
-  detail::FutureAwait<T> operator co_await() const { return detail::FutureAwait<T>(state_); }
+  detail::FutureAwait<T> operator co_await() const {
+    return detail::FutureAwait<T>(state_ ? state_ : Future(moved_from()).state_);
+  }
 
  private:
   template <class U>
   friend class Promise;
+  [[gnu::cold]] static Result<T> moved_from() { return {ErrorCode::invalid, "this Future was moved from"}; }
   std::shared_ptr<detail::FutureState<T>> state_;
 };
 
@@ -185,10 +197,17 @@ template <class T>
 class Promise {
  public:
   Future<T> future() const { return future_; }
-  void complete(Result<T> value) const { future_.state_->complete(std::move(value)); }
-  bool complete_quietly(Result<T>& value) const { return future_.state_->complete_quietly(value); }
+  /// Both throw std::logic_error if this Promise was moved from.
+  void complete(Result<T> value) const { state().complete(std::move(value)); }
+  PROCESSHUB_NODISCARD bool complete_quietly(Result<T>& value) const {
+    return state().complete_quietly(value);
+  }
 
  private:
+  detail::FutureState<T>& state() const {
+    if (!future_.state_) throw std::logic_error("processhub: this Promise was moved from");
+    return *future_.state_;
+  }
   Future<T> future_{};
 };
 

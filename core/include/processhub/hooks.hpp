@@ -201,18 +201,15 @@ namespace detail {
 /// The event that a function is told: that of its one argument.
 template <class F>
 struct HookArgument : HookArgument<decltype(&F::operator())> {};
-template <class E>
-struct HookArgument<void (*)(const E&)> {
-  using Type = E;
+template <class R, class E, bool kNoexcept>
+struct HookArgument<R (*)(E) noexcept(kNoexcept)> {
+  using Type = std::remove_cvref_t<E>;
+  static_assert(std::is_void_v<R>, "a hook returns nothing, and is no coroutine");
 };
-template <class C, class E>
-struct HookArgument<void (C::*)(const E&)> {
-  using Type = E;
-};
-template <class C, class E>
-struct HookArgument<void (C::*)(const E&) const> {
-  using Type = E;
-};
+template <class R, class C, class E, bool kNoexcept>
+struct HookArgument<R (C::*)(E) noexcept(kNoexcept)> : HookArgument<R (*)(E)> {};
+template <class R, class C, class E, bool kNoexcept>
+struct HookArgument<R (C::*)(E) const noexcept(kNoexcept)> : HookArgument<R (*)(E)> {};
 
 template <class E, class Events>
 inline constexpr bool kIsOneOf = false;

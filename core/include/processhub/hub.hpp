@@ -2,7 +2,8 @@
 // stop() gracefully. All members may be called from any thread, also from workers (but those that wait, such
 // as stop() and Future::get, fail there with `would_block`). A process that is forked from this one has no
 // hub: there every member answers at once, with `stopped` or with nothing, and the process may start a hub or
-// connect a client of its own.
+// connect a client of its own. After a Hub was moved from, its members report `stopped`, or throw
+// std::logic_error if they return no Result or Future; unsubscribe() does nothing.
 #pragma once
 
 #include <chrono>
@@ -243,6 +244,10 @@ class PROCESSHUB_API Hub {
   /// what comes is dropped and shows as `missed`. Errors: invalid (the pattern), overloaded, stopped.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler);
+  template <detail::RejectedTask<const TopicMessage&> F>
+  void subscribe(std::string_view, F) {
+    detail::reject_task<F, const TopicMessage&>();
+  }
   /// What is queued for it is not delivered any more; a call under way is not waited for.
   void unsubscribe(SubscriptionId subscription);
 
@@ -254,6 +259,10 @@ class PROCESSHUB_API Hub {
   /// while it is locked, on every node. A global one reaches each node of the view once.
   using EventHandler = std::function<void(NodeId from, const Bytes& body)>;
   void on_event(std::string name, EventHandler handler);
+  template <detail::RejectedTask<NodeId, const Bytes&> F>
+  void on_event(std::string_view, F) {
+    detail::reject_task<F, NodeId, const Bytes&>();
+  }
   /// `priority` is 0 to kMaxPriority.
   Result<void> dispatch(std::string name, Bytes body, Scope scope = Scope::local, int priority = 0);
 

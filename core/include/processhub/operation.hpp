@@ -10,10 +10,12 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <type_traits>
 #include <utility>
 
 #include "processhub/detail/answer.hpp"
+#include "processhub/detail/task_callbacks.hpp"
 #include "processhub/detail/worker_link.hpp"
 #include "processhub/result.hpp"
 
@@ -31,6 +33,11 @@ class WorkerHandle {
   PROCESSHUB_NODISCARD bool post(std::function<void()> action) const {
     return link_ && action && link_->post(std::move(action));
   }
+  /// The same for a function that returns a Task, which is spawned.
+  template <detail::ReturnsTask F>
+  PROCESSHUB_NODISCARD bool post(F action) const {
+    return post(detail::spawning(std::move(action)));
+  }
   bool ended() const { return !link_ || link_->ended(); }
 
  private:
@@ -44,6 +51,7 @@ template <class T>
 struct Outcome {
   std::optional<Result<T>> result{};
   std::exception_ptr thrown{};
+  bool is_taken = false;  ///< a co_await has moved the value out
 };
 
 /// Shared by the copies of a WorkerCompletion.
@@ -79,20 +87,24 @@ class WorkerCompletion {
       : completer_(std::move(completer)) {}
 
   /// Takes a value, an Error or a Result.
-  void operator()(Result<T> result) const { completer_->complete(std::move(result)); }
+  void operator()(Result<T> result) const { completer().complete(std::move(result)); }
   template <class U>
   requires(std::is_convertible_v<U, T> && !std::is_convertible_v<U, Result<T>>) void operator()(
       U&& value) const {
-    completer_->complete(T(std::forward<U>(value)));
+    completer().complete(T(std::forward<U>(value)));
   }
-  void operator()() const requires std::is_void_v<T> { completer_->complete({}); }
+  void operator()() const requires std::is_void_v<T> { completer().complete({}); }
 
  private:
+  detail::Completer<T>& completer() const {
+    if (!completer_) throw std::logic_error("processhub: this WorkerCompletion was moved from");
+    return *completer_;
+  }
   std::shared_ptr<detail::Completer<T>> completer_;
 };
 
 /// Work that is under way on another thread. Await it once, in a Task of the worker that started it, for its
-/// Result<T>.
+/// Result<T>. Another co_await yields `invalid` if the first still waits, or has moved the value out.
 template <class T>
 class [[nodiscard]] WorkerOperation {
  public:
@@ -110,7 +122,11 @@ class [[nodiscard]] WorkerOperation {
 
   class Await {
    public:
-    explicit Await(const WorkerOperation& operation) : wait_(operation.wait_), outcome_(operation.outcome_) {}
+    explicit Await(const WorkerOperation& operation) {
+      if (operation.wait_ && operation.wait_->waiting) return;
+      wait_ = operation.wait_;
+      outcome_ = operation.outcome_;
+    }
     Await(Await&&) noexcept = default;
     Await& operator=(Await&&) = delete;
     ~Await() {
@@ -122,14 +138,19 @@ class [[nodiscard]] WorkerOperation {
       detail::continue_handler(handler_);
       if (wait_ && wait_->timed_out)
         return {ErrorCode::timeout, "the completion callback was not called in time"};
+      if (!outcome_ || outcome_->is_taken)
+        return {ErrorCode::invalid,
+                "a WorkerOperation can be awaited only once, and not after it was moved from"};
       if (outcome_->thrown) std::rethrow_exception(outcome_->thrown);
+      if (!outcome_->result->has_value()) return outcome_->result->error();
+      outcome_->is_taken = !std::is_void_v<T> && !std::is_trivially_copyable_v<T>;
       return std::move(*outcome_->result);
     }
 
    private:
     std::uint64_t handler_ = detail::current_handler();
-    detail::WaitPtr wait_;
-    std::shared_ptr<detail::Outcome<T>> outcome_;
+    detail::WaitPtr wait_{};
+    std::shared_ptr<detail::Outcome<T>> outcome_{};  ///< null: there is nothing to await
   };
   Await operator co_await() const noexcept { return Await(*this); }
 
@@ -139,6 +160,23 @@ class [[nodiscard]] WorkerOperation {
 };
 
 namespace detail {
+
+/// A closure that holds a reference has no standard layout. One that also owns something cannot be told from
+/// other closures.
+template <class F>
+inline constexpr bool kCapturesReferences =
+    std::is_class_v<F>&& std::is_trivially_copyable_v<F> && !std::is_standard_layout_v<F>;
+
+/// Blocking work that uses the variables of its coroutine. It cannot be awaited by name, because the
+/// coroutine could return before that.
+template <class T>
+struct [[nodiscard]] BorrowingOperation : WorkerOperation<T> {
+  explicit BorrowingOperation(WorkerOperation<T> begun) : WorkerOperation<T>(std::move(begun)) {}
+};
+template <class A>
+inline constexpr bool kIsBorrowing = false;
+template <class T>
+inline constexpr bool kIsBorrowing<BorrowingOperation<T>> = true;
 
 /// `start` is not called if the operation is refused.
 template <class T, class Start>

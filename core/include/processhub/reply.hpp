@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <stdexcept>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -69,18 +70,22 @@ class ReplyHolder {
 }  // namespace detail
 
 /// A delayed answer. Copy it into a continuation; the first call answers, later ones do nothing. Use on the
-/// worker's turns.
+/// worker's turns. A Reply that was moved from throws std::logic_error.
 template <class R>
 class Reply {
  public:
   using Value = std::conditional_t<std::is_void_v<R>, Result<void>, R>;
 
   explicit Reply(std::shared_ptr<detail::ReplyHolder> holder) : holder_(std::move(holder)) {}
-  void operator()(const Value& value) const { holder_->finish(detail::answer_of(value, holder_->named())); }
+  void operator()(const Value& value) const { holder().finish(detail::answer_of(value, holder().named())); }
   void operator()() const requires std::is_void_v<R> { (*this)(Result<void>()); }
-  void fail(Error error) const { holder_->finish(detail::as_answer(std::move(error))); }
+  void fail(Error error) const { holder().finish(detail::as_answer(std::move(error))); }
 
  private:
+  detail::ReplyHolder& holder() const {
+    if (!holder_) throw std::logic_error("processhub: this Reply was moved from");
+    return *holder_;
+  }
   std::shared_ptr<detail::ReplyHolder> holder_;
 };
 

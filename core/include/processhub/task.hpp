@@ -8,12 +8,16 @@
 #include <coroutine>
 #include <cstddef>
 #include <exception>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "processhub/detail/foreign_await.hpp"
+#include "processhub/detail/task_callbacks.hpp"
 #include "processhub/fwd.hpp"
 #include "processhub/operation.hpp"
 
@@ -111,6 +115,15 @@ WorkerOperation<T> as_operation(const Future<T>& future) {
       *link, [&](WorkerCompletion<T> done) { future.then(std::move(done)); }, std::nullopt);
 }
 
+/// Awaits a Task that has a name, which g++ 12 would otherwise try to copy.
+template <class T>
+struct NamedTaskAwait {
+  const T& task;
+  bool await_ready() const { return task.await_ready(); }
+  auto await_suspend(std::coroutine_handle<> awaiting) const noexcept { return task.await_suspend(awaiting); }
+  auto await_resume() const { return task.await_resume(); }
+};
+
 /// What a Task's promise does whatever its type.
 struct TaskPromiseBase {
   struct Final {
@@ -127,8 +140,13 @@ struct TaskPromiseBase {
   void unhandled_exception() { thrown = std::current_exception(); }
   template <class A>
   decltype(auto) await_transform(A&& awaitable) const {
+    static_assert(!std::is_lvalue_reference_v<A> || !kIsBorrowing<std::remove_cvref_t<A>>,
+                  "after an early return, this blocking function would use variables that are gone: await it "
+                  "at once, pass it to when_all(), or capture by value");
     if constexpr (requires { as_operation(awaitable); })
       return as_operation(awaitable);
+    else if constexpr (std::is_lvalue_reference_v<A> && kIsTask<std::remove_cvref_t<A>>)
+      return NamedTaskAwait<std::remove_cvref_t<A>>{awaitable};
     else if constexpr (ForeignAwaitable<A>)
       return ForeignAwait<A>(std::forward<A>(awaitable));
     else if constexpr (InTurnAwaitable<A>)
@@ -173,10 +191,14 @@ struct TaskPromise<void> : TaskPromiseBase {
   void take() const { rethrow(); }
 };
 
+[[noreturn, gnu::cold]] inline void throw_awaited_twice() {
+  throw std::logic_error("a Task can be awaited only once, and not after it was moved from");
+}
+
 }  // namespace detail
 
 /// A coroutine of a worker. It starts when it is awaited, or by being what a handler returns, or by
-/// spawn(). Exceptions go to whoever awaits it.
+/// spawn(). Exceptions go to whoever awaits it. A second co_await throws std::logic_error.
 template <class T = void>
 class [[nodiscard]] Task {
  public:
@@ -195,8 +217,10 @@ class [[nodiscard]] Task {
 
   /// Below -O2, g++ uses stack for each symmetric transfer, and a loop over tasks that never suspend would
   /// overflow it. So a task begins by a call, which returns. Only a deep recursion transfers.
-  bool await_ready() const noexcept {
+  bool await_ready() const {
     constexpr unsigned kMostNestedCalls = 64;
+    if (!handle_ || handle_.promise().began_by_call || handle_.promise().awaiting)
+      detail::throw_awaited_twice();
     if (promise_type::nested_calls == kMostNestedCalls) return false;
     handle_.promise().began_by_call = true;
     ++promise_type::nested_calls;
@@ -218,6 +242,33 @@ class [[nodiscard]] Task {
 
 namespace detail {
 inline RootTask run_task(TaskSet&, Task<> task) { co_await task; }
+
+/// As Worker::spawn(), in the worker whose turn the calling thread is in.
+PROCESSHUB_API void spawn_in_turn(Task<> task);
+
+template <class T>
+Task<> await_keeping([[maybe_unused]] std::shared_ptr<const void> kept, Task<T> task) {
+  const auto running = std::move(task);  // a local, so that it is destroyed before `kept`
+  static_cast<void>(co_await running);
+}
+
+/// A coroutine refers to the captures of its lambda, and to arguments that it takes by reference. So the Task
+/// of this call keeps the function and its arguments.
+template <class F, class... Args>
+Task<> task_of_call(F function, Args... args) {
+  const auto kept = std::make_shared<std::tuple<F, Args...>>(std::move(function), std::move(args)...);
+  const auto call = [](F& f, Args&... arguments) { return f(std::move(arguments)...); };
+  return detail::await_keeping(kept, std::apply(call, *kept));
+}
+
+template <class... Args, class F>
+std::function<void(const Args&...)> spawning(F function) {
+  // Shared, because a mutable lambda keeps its changes from one call to the next.
+  return [shared = std::make_shared<F>(std::move(function))](const Args&... args) {
+    const auto call = [shared](const Args&... kept) { return (*shared)(kept...); };
+    detail::spawn_in_turn(detail::task_of_call(call, args...));
+  };
+}
 }  // namespace detail
 
 }  // namespace processhub

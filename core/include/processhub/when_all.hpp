@@ -37,9 +37,9 @@ using AwaitValue = std::conditional_t<std::is_void_v<AwaitResult<A>>, std::monos
 
 template <class A>
 Task<AwaitValue<A>> await_value(A& awaitable) {
-  // g++ 12 would copy a Task. An Asked is not moved, because its copies share the answer.
+  // g++ 12 would copy an awaiter that has a name.
   constexpr bool is_awaiter = requires { awaitable.await_ready(); };
-  using Operand = std::conditional_t<is_awaiter, A&&, A&>;
+  using Operand = std::conditional_t<is_awaiter || kIsBorrowing<A>, A&&, A&>;
   if constexpr (std::is_void_v<AwaitResult<A>>) {
     co_await static_cast<Operand>(awaitable);
     co_return std::monostate();

@@ -60,6 +60,11 @@ class PROCESSHUB_API Worker {
     root.place->origin = detail::TaskOrigin::spawned;
     root.place->handle.resume();
   }
+  /// The same for a lambda that returns a Task. Its captures live until that Task has ended.
+  template <detail::ReturnsTask F>
+  void spawn(F function) {
+    spawn(detail::task_of_call(std::move(function)));
+  }
 
  private:
   friend class WorkerContext;

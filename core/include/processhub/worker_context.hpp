@@ -111,7 +111,11 @@ class PROCESSHUB_API WorkerContext {
     using Answer = detail::AnswerTo<R, M>;
     call_raw(to, message_name<M>(), encode(message), options,
              [then = std::move(then)](Result<Bytes> answer) mutable {
-               then(detail::decode_answer<Answer>(answer));
+               if constexpr (detail::ReturnsTask<F, Result<Answer>>)
+                 detail::spawn_in_turn(
+                     detail::task_of_call(std::move(then), detail::decode_answer<Answer>(answer)));
+               else
+                 then(detail::decode_answer<Answer>(answer));
              });
   }
   /// The same to be awaited, `Result<Total> total = co_await ctx().call<Total>("c2", Get{});`, or to be kept:
@@ -129,8 +133,9 @@ class PROCESSHUB_API WorkerContext {
                   "`const Take take{...}; co_await ctx().call<R>(to, take)`");
     using Message = std::remove_cvref_t<M>;
     const auto state = std::make_shared<detail::AskedState<Answer>>(*this);
-    call_raw(to, message_name<Message>(), encode<Message>(message), options,
-             [state](Result<Bytes> answer) { state->finish(detail::decode_answer<Answer>(answer)); });
+    call_raw(to, message_name<Message>(), encode<Message>(message), options, [state](Result<Bytes> answer) {
+      state->template finish<&detail::decode_answer<Answer>>(std::move(answer));
+    });
     return Asked<Answer>(state);
   }
   /// Asks every instance that runs. An error: none does.
@@ -165,8 +170,9 @@ class PROCESSHUB_API WorkerContext {
                   "ph::FindOptions open{...}; co_await ctx().find<V>(type, open)`");
     auto [id, message, body] = detail::find_call_for<V>(type, options);
     const auto state = std::make_shared<detail::AskedState<ViewPage<V>>>(*this);
-    call_raw(id, message, std::move(body), {.timeout = options.timeout},
-             [state](const Result<Bytes>& page) { state->finish(detail::decode_page<V>(page)); });
+    call_raw(id, message, std::move(body), {.timeout = options.timeout}, [state](Result<Bytes> page) {
+      state->template finish<&detail::decode_page<V>>(std::move(page));
+    });
     return Asked<ViewPage<V>>(state);
   }
   template <class V = NoView>
@@ -181,11 +187,13 @@ class PROCESSHUB_API WorkerContext {
   detail::SleepAwait sleep(std::chrono::duration<Rep, Period> delay);
 
   /// Runs `work()` on the hub's pool for blocking work. Awaiting yields a Result of what it returns, or
-  /// `overloaded` if the pool is full, and throws what it throws. The worker object and its coroutines are
-  /// not destroyed before `work` returns. In a durable worker `work` starts when all earlier changes are
-  /// stored, but in a transactional handler at once.
+  /// `overloaded` if the pool is full, and throws what it throws. A stop destroys neither the worker nor its
+  /// coroutines before `work` returns; but a coroutine must await `work` that uses its variables. In a
+  /// durable worker `work` starts when all earlier changes are stored, but in a transactional handler at
+  /// once.
   template <class Work>
-  auto blocking(Work&& work) {
+  auto blocking(Work&& work) PROCESSHUB_DETAIL_MUTABLE {
+    detail::reject_task<std::decay_t<Work>>();
     static_assert(
         detail::kMayBeAwaitedUnnamed<Work>,
         "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or give "
@@ -196,6 +204,8 @@ class PROCESSHUB_API WorkerContext {
         "a blocking function returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
     if constexpr (only_fails)
       return detail::start_blocking(*link(), [] {});
+    else if constexpr (PROCESSHUB_DETAIL_LEVEL_5 && detail::kCapturesReferences<std::decay_t<Work>>)
+      return detail::BorrowingOperation(detail::start_blocking(*link(), std::forward<Work>(work)));
     else
       return detail::start_blocking(*link(), std::forward<Work>(work));
   }
@@ -206,6 +216,7 @@ class PROCESSHUB_API WorkerContext {
                                 std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
     static_assert(detail::kMayBeAwaitedUnnamed<Start>,
                   "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference");
+    detail::reject_task<Start, WorkerCompletion<T>>();
     return detail::start_completion<T>(*link(), std::forward<Start>(start), timeout);
   }
   /// For other threads, to run functions as turns of this worker.
@@ -221,6 +232,15 @@ class PROCESSHUB_API WorkerContext {
   template <class Rep, class Period>
   TimerId every(std::chrono::duration<Rep, Period> period, std::function<void()> action) {
     return every(in_range(period), std::move(action));
+  }
+  /// A callback that returns a Task spawns it. `every` does not wait for the Task of the previous period.
+  template <detail::ReturnsTask F, class Rep = std::int64_t, class Period = std::milli>
+  TimerId after(std::chrono::duration<Rep, Period> delay, F action) {
+    return after(delay, detail::spawning(std::move(action)));
+  }
+  template <detail::ReturnsTask F, class Rep = std::int64_t, class Period = std::milli>
+  TimerId every(std::chrono::duration<Rep, Period> period, F action) {
+    return every(period, detail::spawning(std::move(action)));
   }
   virtual void cancel(TimerId timer) = 0;
   /// A normal end after this turn: a permanent child starts again, a transient or temporary one is removed.
@@ -259,6 +279,14 @@ class PROCESSHUB_API WorkerContext {
   virtual void unmonitor(MonitorId monitor) = 0;
   /// The same of every child that belongs to this one: those there are, and those to come.
   virtual MonitorId monitor_children(std::function<void(const ChildNews&)> then);
+  template <detail::ReturnsTask<const ChildNews&> F>
+  MonitorId monitor(std::string_view id, F then) {
+    return monitor(id, detail::spawning<ChildNews>(std::move(then)));
+  }
+  template <detail::ReturnsTask<const ChildNews&> F>
+  MonitorId monitor_children(F then) {
+    return monitor_children(detail::spawning<ChildNews>(std::move(then)));
+  }
 
   // -- what a Hub offers. Nothing here blocks, and all of it works from on_start on. Requests about one child
   // keep their order, except that a start waits for child_data hooks: an ensure after a stop starts it again.
@@ -411,6 +439,7 @@ class PROCESSHUB_API WorkerContext {
 namespace detail {
 struct TaskAccess {
   static TaskSet& tasks_of(Worker& worker) { return worker.tasks(); }
+  static void spawn(Worker& worker, Task<> task) { worker.spawn(std::move(task)); }
 };
 
 class [[nodiscard]] SleepAwait {

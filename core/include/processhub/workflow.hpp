@@ -159,9 +159,7 @@ class Steps {
                                      std::string_view key, const std::stop_token& stop) {
                                    return detail::stored_result_of(*shared, key, stop);
                                  });
-    // A closure that holds a reference has no standard layout.
-    if constexpr (std::is_class_v<Work> && std::is_trivially_copyable_v<Work> &&
-                  !std::is_standard_layout_v<Work>)
+    if constexpr (detail::kCapturesReferences<Work>)
       return detail::BorrowingStep<Yielded>(std::move(step));
     else
       return step;

@@ -27,6 +27,7 @@ class HostObject final : public ObjectContext, public std::enable_shared_from_th
 
   /// Writes the frame `done`.
   void end_step(bool skips_rest);
+  Worker& worker() override { return *worker_; }
   bool is_ending() const { return is_ending_; }
 
  private:

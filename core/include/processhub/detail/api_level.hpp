@@ -6,12 +6,14 @@
 #if defined(PROCESSHUB_API_LEVEL) && PROCESSHUB_API_LEVEL >= 5
 #define PROCESSHUB_DETAIL_LEVEL_5 1
 #define PROCESSHUB_NODISCARD [[nodiscard]]
-/// Qualifies a const member function that depends on the level.
+/// These two qualify a member function that depends on the level.
 #define PROCESSHUB_DETAIL_CONST const&
+#define PROCESSHUB_DETAIL_MUTABLE &
 #else
 #define PROCESSHUB_DETAIL_LEVEL_5 0
 #define PROCESSHUB_NODISCARD
 #define PROCESSHUB_DETAIL_CONST const
+#define PROCESSHUB_DETAIL_MUTABLE
 #endif
 
 /// The result refers to this parameter or object. clang warns if the result outlives it.
