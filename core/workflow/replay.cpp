@@ -184,7 +184,7 @@ void Replay::record(detail::StepRequest& request) {
       throw std::invalid_argument("it takes only receives, sleeps and calls, and not " +
                                   describe_step(journal_, member));
   const auto is_awaited = [&](const auto& signal) { return signal.handler.name == request.message; };
-  if (request.kind == StepKind::receive && std::ranges::none_of(definition_.signals, is_awaited))
+  if (request.kind == StepKind::receive && std::ranges::none_of(definition_.signal_types, is_awaited))
     return stop({fmt::format("the signal '{}' is not listed in workflow<Class, Signals...>", request.message),
                  std::string(request.name), true});
   begin_new(position_, {std::string(request.name), request.kind, peer_of(request)}, request);

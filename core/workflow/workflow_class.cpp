@@ -58,7 +58,7 @@ WorkerClass detail::workflow_class(std::string type, WorkflowDefinition definiti
       workflow_handler<&WorkflowWorker::wake>({std::string(kWakeWorkflow)}),
       workflow_handler<&WorkflowWorker::list_steps>({.name = std::string(kListSteps), .reads = true})};
   made.handlers.front().answers_later = true;
-  for (const auto& signal : shared->signals)
+  for (const auto& signal : shared->signal_types)
     made.handlers.push_back(workflow_handler<&WorkflowWorker::signal>(signal.handler));
   auto result = own_workflow_message<WorkflowResult>();
   result.answer_shape = shared->input.handler.answer_shape;

@@ -160,7 +160,7 @@ void WorkflowWorker::on_stop(StopReason /*reason*/) {
 // -- while it runs
 
 void WorkflowWorker::signal(Delivery& delivery) {
-  const auto type = std::ranges::find(definition_->signals, delivery.message,
+  const auto type = std::ranges::find(definition_->signal_types, delivery.message,
                                       [](const auto& one) { return std::string_view(one.handler.name); });
   auto body = type->with_names(delivery.body);
   body ? detail::answer(delivery, keep_signal(delivery.message, std::move(*body)))

@@ -12,6 +12,7 @@
 #define PROCESSHUB_ADAPT(Type, ...)                          \
   template <>                                                \
   struct processhub::detail::Adapted<Type> {                 \
+    PROCESSHUB_DETAIL_CHECK_FIELDS(#__VA_ARGS__)             \
     static constexpr std::string_view kNames = #__VA_ARGS__; \
     PROCESSHUB_DETAIL_FIELDS_OF(__VA_ARGS__)                 \
   };

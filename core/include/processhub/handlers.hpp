@@ -204,17 +204,28 @@ struct HandlerFor<W, Method, void, Param, Reply<R>> {
 template <class W, auto Method, class R, class Param>
 struct HandlerFor<W, Method, void, Param, const Reply<R>&> : HandlerFor<W, Method, void, Param, Reply<R>> {};
 
-template <class F, auto Method>
+/// The class that a worker is cast to for a handler of `Class`, which may be a base that is no Worker.
+template <class W, class Class>
+using Receiver = std::conditional_t<std::is_base_of_v<Worker, Class>, Class, W>;
+
+template <class W, class F, auto Method>
 struct SignatureOf {};
-template <class W, class R, class... Param, bool kNoexcept, auto Method>
-struct SignatureOf<R (W::*)(Param...) noexcept(kNoexcept), Method> : HandlerFor<W, Method, R, Param...> {
+template <class W, class Class, class R, class... Param, bool kNoexcept, auto Method>
+struct SignatureOf<W, R (Class::*)(Param...) noexcept(kNoexcept), Method>
+    : HandlerFor<Receiver<W, Class>, Method, R, Param...> {
   static constexpr bool kConst = false;
 };
-template <class W, class R, class... Param, bool kNoexcept, auto Method>
-struct SignatureOf<R (W::*)(Param...) const noexcept(kNoexcept), Method>
-    : HandlerFor<W, Method, R, Param...> {
+template <class W, class Class, class R, class... Param, bool kNoexcept, auto Method>
+struct SignatureOf<W, R (Class::*)(Param...) const noexcept(kNoexcept), Method>
+    : HandlerFor<Receiver<W, Class>, Method, R, Param...> {
   static constexpr bool kConst = true;
 };
+
+/// The handlers of a base class may belong to the derived class that its factory makes.
+template <class W, class Class, class Function>
+constexpr bool may_be_member(Function Class::*) {
+  return std::is_base_of_v<Class, W> || std::is_base_of_v<W, Class>;
+}
 
 /// True also if the message declares no answer.
 template <class Handler>
@@ -273,14 +284,18 @@ class Handlers {
   /// `mark`: run_inline, exclusive, transactional or reentrant.
   template <auto Method>
   Handlers& on(detail::HandlerMark mark = {}) {
-    using Signature = detail::SignatureOf<decltype(Method), Method>;
+    using Signature = detail::SignatureOf<W, decltype(Method), Method>;
     constexpr bool is_handler = requires { typename Signature::Handler; };
     static_assert(is_handler,
                   "a handler is R f(const M&), Result<R> f(const M&), void f(const M&), void f(const M&, "
                   "Reply<R>) or a coroutine Task<R> f(const M&)");
     // The functions of Handler are registered, not one of this template: with a method alone as argument,
     // g++ 12 takes those of classes of one name in two anonymous namespaces for the same.
-    if constexpr (is_handler) add<typename Signature::Handler>(mark, Signature::kConst);
+    if constexpr (is_handler) {
+      constexpr bool is_member = detail::may_be_member<W>(Method);
+      static_assert(is_member, "this handler is a member of another class than that of its Handlers");
+      if constexpr (is_member) add<typename Signature::Handler>(mark, Signature::kConst);
+    }
     return *this;
   }
   /// Never called: it only names the mistake of an overloaded handler.

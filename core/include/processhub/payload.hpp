@@ -12,6 +12,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "processhub/detail/api_level.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
 
@@ -19,20 +20,28 @@
 /// something to call with a function that takes all fields: a tuple of references would cost every file that
 /// only sees the struct, a generic lambda costs those that use it (and, unlike a member template, is allowed
 /// in a struct inside a function).
-#define PROCESSHUB_FIELDS(...)                                                \
-  static constexpr std::string_view ph_field_names() { return #__VA_ARGS__; } \
-  auto ph_fields() {                                                          \
-    return [&](auto&& use) -> decltype(auto) { return use(__VA_ARGS__); };    \
-  }                                                                           \
-  auto ph_fields() const {                                                    \
-    return [&](auto&& use) -> decltype(auto) { return use(__VA_ARGS__); };    \
+#define PROCESSHUB_FIELDS(...)                                                   \
+  PROCESSHUB_DETAIL_CHECK_FIELDS(#__VA_ARGS__)                                   \
+  static constexpr std::string_view ph_field_names() { return #__VA_ARGS__; }    \
+  auto ph_fields() {                                                             \
+    return [&](auto&& ph_use) -> decltype(auto) { return ph_use(__VA_ARGS__); }; \
+  }                                                                              \
+  auto ph_fields() const {                                                       \
+    return [&](auto&& ph_use) -> decltype(auto) { return ph_use(__VA_ARGS__); }; \
   }
+
+#if PROCESSHUB_DETAIL_LEVEL_5
+#define PROCESSHUB_DETAIL_CHECK_FIELDS(names) \
+  static_assert(::processhub::detail::repeated_names(names) == 0, "a field is listed twice");
+#else
+#define PROCESSHUB_DETAIL_CHECK_FIELDS(names)
+#endif
 
 /// Beside PROCESSHUB_FIELDS: the members that are not sent on purpose. A node warns of any other member that
 /// the list of fields omits.
-#define PROCESSHUB_OMITTED(...)                                            \
-  auto ph_omitted() const {                                                \
-    return [&](auto&& use) -> decltype(auto) { return use(__VA_ARGS__); }; \
+#define PROCESSHUB_OMITTED(...)                                                  \
+  auto ph_omitted() const {                                                      \
+    return [&](auto&& ph_use) -> decltype(auto) { return ph_use(__VA_ARGS__); }; \
   }
 
 /// Inside a namespace, before its messages: PROCESSHUB_NAMESPACE(bank). A Deposit travels as bank.deposit
@@ -114,6 +123,27 @@ constexpr std::string_view field_name(std::string_view names, std::size_t index)
   return names;
 }
 
+/// `names`: "a, b, c".
+constexpr bool has_field(std::string_view names, std::string_view name) {
+  while (!names.empty()) {
+    if (field_name(names, 0) == name) return true;
+    const auto comma = names.find(',');
+    names.remove_prefix(comma == std::string_view::npos ? names.size() : comma + 1);
+  }
+  return false;
+}
+
+/// How many of "a, b, a" are repeated further on.
+constexpr std::size_t repeated_names(std::string_view names) {
+  std::size_t repeated = 0;
+  for (auto comma = names.find(','); comma != std::string_view::npos; comma = names.find(',')) {
+    const auto name = field_name(names, 0);
+    names.remove_prefix(comma + 1);
+    if (names.find(name) != std::string_view::npos && has_field(names, name)) ++repeated;
+  }
+  return repeated;
+}
+
 /// With its namespaces, as the compiler writes it.
 template <class T>
 constexpr std::string_view full_type_name() {
@@ -180,6 +210,32 @@ constexpr bool same_namespace() {
   return full_type_name<T>().starts_with(here.substr(0, here.rfind(':') + 1));
 }
 
+/// "Deposit" of "shop::Deposit<int>".
+constexpr std::string_view class_name(std::string_view type) {
+  for (int depth = 0; type.ends_with('>') || depth > 0; type.remove_suffix(1))
+    depth += type.back() == '>' ? 1 : type.back() == '<' ? -1 : 0;
+  return type.substr(type.find_last_of(":& (") + 1);
+}
+
+/// The class that declares this static member, as the compiler writes it; empty if it does not.
+template <const auto* kName>
+constexpr std::string_view class_of_name() {
+  const std::string_view text = __PRETTY_FUNCTION__;
+  const auto end = text.rfind("::ph_name");
+  return end == std::string_view::npos ? std::string_view() : text.substr(0, end);
+}
+
+/// T has the ph_name of a base class. In doubt it has not.
+template <class T>
+constexpr bool inherits_name() {
+  if constexpr (requires { class_of_name<&T::ph_name>(); }) {
+    constexpr auto owner = class_of_name<&T::ph_name>();
+    return !owner.empty() && class_name(owner) != class_name(full_type_name<T>());
+  } else {
+    return false;
+  }
+}
+
 /// shop.deposit
 template <class T>
 struct NameInNamespace {
@@ -215,6 +271,11 @@ struct Renamed {
 template <class T>
 constexpr std::string_view message_name() {
   if constexpr (requires { std::string_view(T::ph_name); }) {
+#if PROCESSHUB_DETAIL_LEVEL_5
+    static_assert(!detail::inherits_name<T>(),
+                  "this message inherits ph_name, and would be handled as its base: give it a ph_name of its "
+                  "own. To keep the wire name, write `static constexpr auto ph_name = Base::ph_name;`");
+#endif
     return T::ph_name;
   } else if constexpr (requires { ph_namespace(static_cast<const T*>(nullptr)); }) {
     return std::string_view(detail::NameInNamespace<T>::chars.data(),

@@ -18,11 +18,32 @@
 
 #include "processhub/detail/restore.hpp"
 #include "processhub/detail/table_storage.hpp"
+#include "processhub/detail/task_callbacks.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub {
 
 inline constexpr std::size_t kMaxTableKey = 1'024;  ///< bytes, when it is encoded
+
+namespace detail {
+
+/// `Change` takes a V by value. The conversions select among the instances of a generic lambda, so they
+/// compile its body for no other argument than Table::update() does.
+template <class Change, class V, class R = std::invoke_result_t<Change, V&>, class F = std::decay_t<Change>>
+concept TakesCopy = std::is_same_v<F, R (*)(V)> || requires(R (F::*call)(V) const) {
+  call = &F::operator();
+} || requires(R (F::*call)(V)) {
+  call = &F::operator();
+};
+
+/// `Change` cannot modify a V, and returns what could be meant to replace it.
+template <class Change, class V>
+concept OnlyReturns = requires {
+  &std::decay_t<Change>::operator();
+}
+&&std::is_invocable_v<Change, const V&> && !std::is_void_v<std::invoke_result_t<Change, V&>>;
+
+}  // namespace detail
 
 /// Entries are read through const references, and changed only by put, update, erase and clear.
 template <class K, class V>
@@ -67,6 +88,11 @@ class Table {
   /// Calls change(V&) on the entry, which is V{} if there was none.
   template <class Change>
   void update(const K& key, Change&& change) {
+#if PROCESSHUB_DETAIL_LEVEL_5
+    static_assert(!detail::TakesCopy<Change, V> && !detail::OnlyReturns<Change, V>,
+                  "the function of update() changes a copy, and what it returns is ignored: take a V&");
+    detail::reject_task<Change, V&>();
+#endif
     const auto entry = entries_.try_emplace(key).first;
     note(entry);
     std::forward<Change>(change)(entry->second);

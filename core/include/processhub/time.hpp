@@ -20,19 +20,14 @@ constexpr std::chrono::milliseconds in_range(std::chrono::milliseconds time) {
   return time < kCentury ? time : kCentury;
 }
 
-namespace detail {
+/// The same for other units, whose conversion to milliseconds could overflow. A fraction is rounded up, so
+/// that no wait ends early.
 template <class Rep, class Period>
-concept WholeMilliseconds =
-    std::is_convertible_v<std::chrono::duration<Rep, Period>, std::chrono::milliseconds>;
-}  // namespace detail
-
-/// The same for other units, whose conversion to milliseconds could overflow.
-template <class Rep, class Period>
-requires detail::WholeMilliseconds<Rep, Period>
 constexpr std::chrono::milliseconds in_range(std::chrono::duration<Rep, Period> time) {
   constexpr auto kLongest = in_range(std::chrono::milliseconds::max());
   const std::chrono::duration<double> rough = time;
-  return rough >= kLongest ? kLongest : rough <= -kLongest ? -kLongest : std::chrono::milliseconds(time);
+  if (!(rough < kLongest)) return kLongest;  // also if it is not a number
+  return rough <= -kLongest ? -kLongest : std::chrono::ceil<std::chrono::milliseconds>(time);
 }
 
 /// A date from 1970 to 2200. The system clock overflows in 2262.

@@ -77,6 +77,33 @@ requires std::is_final_v<W>  // nothing can be derived from it to find out
 struct MembersProbe<W> : KnownMembers {
 };
 
+/// The class whose table W::handlers() fills: W, or the base that W inherits that function from.
+template <class Base>
+Base* table_of(void (*handlers)(Handlers<Base>&));
+template <class W>
+struct HandlersOf {
+  using Type = Handlers<W>;
+};
+template <class W>
+requires(!requires(Handlers<W> & own) { W::handlers(own); }) &&
+    std::derived_from<W,
+                      std::remove_pointer_t<decltype(detail::table_of(&W::handlers))>> struct HandlersOf<W> {
+  using Type = Handlers<std::remove_pointer_t<decltype(detail::table_of(&W::handlers))>>;
+};
+
+/// False if W hides a virtual function of Worker behind one with another signature. A private one is not
+/// seen.
+template <class W>
+concept OverridesAsDeclared =
+    (
+        !requires { &W::on_start; } || requires(void(W::*f)(StartReason)) { f = &W::on_start; }) &&
+    (
+        !requires { &W::on_stop; } || requires(void(W::*f)(StopReason)) { f = &W::on_stop; }) &&
+    (
+        !requires { &W::on_role; } || requires(void(W::*f)(Role)) { f = &W::on_role; }) &&
+    (
+        !requires { &W::may_move; } || requires(bool(W::*f)() const) { f = &W::may_move; });
+
 template <class W>
 concept HasMutableState = std::is_lvalue_reference_v<decltype(std::declval<W&>().state())> &&
     !std::is_const_v<std::remove_reference_t<decltype(std::declval<W&>().state())>>;
@@ -198,7 +225,10 @@ class PROCESSHUB_API WorkerTypes {
     static_assert(is_worker, "a worker class derives from processhub::Worker");
     WorkerClass c;
     if constexpr (is_worker) {
-      Handlers<W> handlers;
+      static_assert(!PROCESSHUB_DETAIL_LEVEL_5 || detail::OverridesAsDeclared<W>,
+                    "a function of this worker is never called, because it overrides nothing: write "
+                    "on_start(StartReason), on_stop(StopReason), on_role(Role) or may_move() const");
+      typename detail::HandlersOf<W>::Type handlers;
       constexpr bool callable = requires { W::handlers(handlers); };
       static_assert(
           callable || requires { &detail::MembersProbe<W>::handlers; },

@@ -295,7 +295,7 @@ struct WorkflowDefinition {
   };
   WorkflowOptions options{};
   Message input{};
-  std::vector<Message> signals{};
+  std::vector<Message> signal_types{};
   /// An error: the stored input does not fit. It throws what the factory throws.
   std::function<Result<Flow<Result<Bytes>>>(Steps&, const EncodedValue& input)> replay{};
   /// The stored output, as a handler would answer it.

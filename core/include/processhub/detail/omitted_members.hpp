@@ -60,7 +60,8 @@ constexpr bool has_other_members() {
   if constexpr (!std::is_empty_v<T> && !std::is_polymorphic_v<T> && sizeof(T) > kMostPadded)
     return true;
   else if constexpr (kCountable)
-    return takes_initializers<T, false>(std::make_index_sequence<count_bases<T>() + sizeof...(Listed) + 1>());
+    return takes_initializers<T, false>(std::make_index_sequence<count_bases<T>() + sizeof...(Listed) -
+                                                                 repeated_names(field_names<T>()) + 1>());
   else
     return false;
 }

@@ -157,13 +157,6 @@ struct Shape {
   std::string_view dropped{};     ///< ph_dropped
 };
 
-/// `names`: "a, b, c".
-constexpr bool has_field(std::string_view names, std::string_view name) {
-  while (!names.empty() && field_name(names, 0) != name)
-    names.remove_prefix(std::min(names.find(','), names.size() - 1) + 1);
-  return !names.empty();
-}
-
 template <class T>
 Shape with_stored_versions(Shape record) {
   if constexpr (requires { T::ph_bare_value; }) {

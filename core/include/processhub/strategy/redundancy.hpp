@@ -25,7 +25,10 @@ class Redundancy {
   /// True: of several instances one is active. A promotion then waits until no other node shows an active
   /// one.
   virtual bool one_active() const { return true; }
+#pragma push_macro("signals")  // Qt defines it
+#undef signals
   virtual RoleSignal signals() const { return RoleSignal::all; }
+#pragma pop_macro("signals")
 };
 
 }  // namespace processhub
