@@ -234,6 +234,16 @@ bool is_too_large(const msgpack::object& found, std::string_view expected) {
 
 }  // namespace
 
+std::string element_name(std::string_view container, std::size_t index) {
+  return std::string(container) + '[' + std::to_string(index) + ']';
+}
+
+std::string element_name(std::string_view container, const msgpack::object& key) {
+  if (key.type == msgpack::type::POSITIVE_INTEGER) return element_name(container, key.via.u64);
+  if (key.type != msgpack::type::STR) return "a value of " + std::string(container);
+  return std::string(container) + "['" + shortened({key.via.str.ptr, key.via.str.size}) + "']";
+}
+
 void throw_misfit(std::string_view field, std::string_view expected, const msgpack::object& found,
                   const std::exception& why) {
   const auto begin = std::string(field) + ": ";
@@ -242,6 +252,8 @@ void throw_misfit(std::string_view field, std::string_view expected, const msgpa
   if (is_too_large(found, expected)) throw std::invalid_argument(begin + "the number is out of range");
   if (found.type == msgpack::type::MAP && expected == kExpectsMap)
     throw std::invalid_argument(begin + "a key or a value of this map does not fit");
+  if (found.type == msgpack::type::ARRAY && expected == kExpectsList)
+    throw std::invalid_argument(begin + "the length or an element of this list does not fit");
   static constexpr std::string_view kinds[] = {"null",
                                                "true or false",
                                                "a number of 0 or more",

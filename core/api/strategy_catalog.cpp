@@ -98,16 +98,6 @@ std::vector<std::string> StrategyCatalog::names() const {
   return out;
 }
 
-Result<void> reject_unknown_options(const StrategyOptions& options, const std::vector<std::string>& known) {
-  for (const auto& [key, value] : options) {
-    if (std::find(known.begin(), known.end(), key) == known.end()) {
-      return {ErrorCode::invalid,
-              "unknown option '" + key + "'; known: " + listed(known, [](const auto& k) { return k; })};
-    }
-  }
-  return {};
-}
-
 std::string names_of(const HubView& view) {
   return listed(
       view.members, [](const MemberView& member) { return member.id.name(); }, "");

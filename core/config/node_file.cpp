@@ -99,6 +99,14 @@ AllowedKeys hub_keys() {
   return keys;
 }
 
+/// Before the first section.
+AllowedKeys top_keys() {
+  AllowedKeys keys = hub_keys();
+  for (const auto key : {kName, kMetrics, kLogJson, kLogFile}) keys.single.emplace_back(key);
+  keys.repeatable.emplace_back(kPlugin);
+  return keys;
+}
+
 class FileReader {
  public:
   explicit FileReader(IniFile file) : file_(std::move(file)) { draft_.path = file_.path; }
@@ -203,16 +211,30 @@ class FileReader {
     return {};
   }
 
+  /// An option that was appended to a file lands in its last section. The error says where it belongs.
+  Result<std::vector<Setting>> parse(const IniSection& section, const Place& place,
+                                     const AllowedKeys& keys) const {
+    auto settings = parse_section(file_, section, keys);
+    if (settings) return settings;
+    for (const auto& entry : section.entries) {
+      if (keys.meant_by(entry.key)) continue;
+      const auto key = top_keys().meant_by(entry.key);
+      if (!key) continue;
+      if (several_form_ && !is_node_key(*key))
+        return {ErrorCode::invalid, file_.where(entry) + ": belongs in the section [hub." + place.hub + "]"};
+      return {ErrorCode::invalid,
+              file_.where(entry) + ": belongs at the top of the file, before the first section"};
+    }
+    return settings;
+  }
+
   Result<void> read_top(const IniSection& section) {
     for (const auto& entry : section.entries) {
       if (entry.key != kHubId) continue;
       return {ErrorCode::invalid,
               file_.where(entry) + ": unknown option; the id of the hub belongs in the section [hub]"};
     }
-    AllowedKeys keys = hub_keys();
-    for (const auto key : {kName, kMetrics, kLogJson, kLogFile}) keys.single.emplace_back(key);
-    keys.repeatable.emplace_back(kPlugin);
-    auto settings = parse_section(file_, section, keys);
+    auto settings = parse_section(file_, section, top_keys());
     if (!settings) return settings.error();
     if (auto ok = apply_node_settings(draft_, *settings); !ok) return ok;
     std::vector<Setting> of_hub;
@@ -228,19 +250,14 @@ class FileReader {
   }
 
   Result<void> read_hub_id(const IniSection& section) {
-    for (const auto& entry : section.entries) {
-      if (!find_hub_option(entry.key)) continue;
-      return {ErrorCode::invalid,
-              file_.where(entry) + ": belongs at the top of the file, before the first section"};
-    }
-    auto settings = parse_section(file_, section, {.single = {"id"}});
+    auto settings = parse(section, {}, {.single = {"id"}});
     if (!settings) return settings.error();
     for (auto& setting : *settings) setting.key = kHubId;
     return apply_settings(draft_.hubs.front(), *settings);
   }
 
   Result<void> read_hub(const IniSection& section, const Place& place) {
-    auto settings = parse_section(file_, section, hub_keys());
+    auto settings = parse(section, place, hub_keys());
     if (!settings) return settings.error();
     return apply_settings(hub_of(place), *settings);
   }
@@ -262,7 +279,7 @@ class FileReader {
   }
 
   Result<void> read_child(const IniSection& section, const Place& place) {
-    auto settings = parse_section(file_, section, child_keys(false));
+    auto settings = parse(section, place, child_keys(false));
     if (!settings) return settings.error();
     auto spec = make_child(place.name, *settings);
     if (!spec) return spec.error();
@@ -271,7 +288,7 @@ class FileReader {
   }
 
   Result<void> read_children(const IniSection& section, const Place& place) {
-    auto settings = parse_section(file_, section, child_keys(true));
+    auto settings = parse(section, place, child_keys(true));
     if (!settings) return settings.error();
     const auto count = child_count(*settings);
     if (!count) return at_section(section, count.error());
@@ -286,7 +303,7 @@ class FileReader {
   }
 
   Result<void> read_entity(const IniSection& section, const Place& place) {
-    const auto settings = parse_section(file_, section, entity_keys());
+    const auto settings = parse(section, place, entity_keys());
     if (!settings) return settings.error();
     auto entity = make_entity(place.name, *settings);
     if (!entity) return entity.error();
@@ -296,7 +313,7 @@ class FileReader {
   }
 
   Result<void> read_hook(const IniSection& section, const Place& place) {
-    const auto settings = parse_section(file_, section, hook_keys());
+    const auto settings = parse(section, place, hook_keys());
     if (!settings) return settings.error();
     auto hook = make_hook(place.name, *settings);
     if (!hook) return hook.error();

@@ -18,6 +18,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -50,7 +51,7 @@ Bytes packed(const T& value) {
 /// Left to itself, g++ calls a function for each few bytes. Only for flat types, whose code stays short.
 template <class T>
 [[gnu::flatten]] Bytes packed_flat(const T& value) {
-  return packed(value);
+  return detail::packed(value);
 }
 }  // namespace detail
 
@@ -81,6 +82,21 @@ class PROCESSHUB_API Unpacked {
 };
 
 inline constexpr std::string_view kExpectsMap = "a map";
+inline constexpr std::string_view kExpectsList = "a list";
+
+/// A container that travels as a list of its elements, and not as a text or as bytes.
+template <class F>
+concept IsList = kIsStandard<F> && requires(F& list) {
+  list.begin();
+} && !SameAsAny<typename F::value_type, char, unsigned char, std::byte> && !requires {
+  typename F::traits_type;
+};
+template <class F>
+concept IsTuple = kIsStandard<F> && requires {
+  std::tuple_size<F>::value;
+} && !requires {
+  typename F::value_type;
+};
 
 /// What a field takes, as a person would say it; empty for what is no simple value.
 template <class F>
@@ -103,6 +119,8 @@ constexpr std::string_view expected_kind() {
     return expected_kind<typename F::value_type>();
   } else if constexpr (requires { typename F::mapped_type; }) {
     return kExpectsMap;
+  } else if constexpr (IsList<F> || IsTuple<F>) {
+    return kExpectsList;
   } else {
     return {};
   }
@@ -112,15 +130,69 @@ constexpr std::string_view expected_kind() {
 [[noreturn]] PROCESSHUB_API void throw_misfit(std::string_view field, std::string_view expected,
                                               const msgpack::object& found, const std::exception& why);
 
+/// "seats[1]" and "prices['tea']".
+PROCESSHUB_API std::string element_name(std::string_view container, std::size_t index);
+PROCESSHUB_API std::string element_name(std::string_view container, const msgpack::object& key);
+
+template <class F>
+void blame_element(const msgpack::object& from, std::string_view name);
+
 /// `name` is only called when the value does not fit.
 template <class F, class Name>
 void convert_field(const msgpack::object& from, F& field, Name name) {
   if constexpr (travels<F>() && elements_can_be_made<F>()) {
     try {
       from.convert(field);
+    } catch (const std::bad_cast& e) {  // msgpack's own error, which does not say what is wrong
+      detail::blame_element<F>(from, name());
+      detail::throw_misfit(name(), expected_kind<F>(), from, e);
     } catch (const std::exception& e) {
-      throw_misfit(name(), expected_kind<F>(), from, e);
+      detail::throw_misfit(name(), {}, from, e);
     }
+  }
+}
+
+/// A name that has been computed already. One type for all elements keeps the instances few.
+struct KnownName {
+  std::string text;
+  std::string_view operator()() const { return text; }
+};
+
+/// Throws unless it is an E. A struct names its own field.
+template <class E>
+void check_element(const msgpack::object& from, std::string name) {
+  if constexpr (!HasFields<E> && HasDefault<E> && !std::is_array_v<E>) {
+    const auto element = std::make_unique<std::remove_const_t<E>>();  // it may be too large for a stack
+    detail::convert_field(from, *element, KnownName{std::move(name)});
+  }
+}
+
+/// Reads the elements of a container one by one, and throws for the first that does not fit.
+template <class F>
+[[gnu::cold]] void blame_element(const msgpack::object& from, std::string_view name) {
+  const bool is_array = from.type == msgpack::type::ARRAY;
+  if constexpr (!kIsStandard<F> || HasCodec<F>) {
+    return;
+  } else if constexpr (requires { typename F::mapped_type; }) {
+    if (from.type != msgpack::type::MAP) return;
+    for (const auto& [key, value] : from.via.map) {
+      detail::check_element<typename F::key_type>(key, "a key of " + std::string(name));
+      detail::check_element<typename F::mapped_type>(value, detail::element_name(name, key));
+    }
+  } else if constexpr (IsList<F>) {
+    for (std::size_t i = 0; is_array && i < from.via.array.size; ++i)
+      detail::check_element<typename F::value_type>(from.via.array.ptr[i], detail::element_name(name, i));
+  } else if constexpr (IsTuple<F>) {
+    [&]<class... E>(TypeList<E...>) {
+      [[maybe_unused]] std::size_t i = 0;
+      ((is_array && i < from.via.array.size
+            ? detail::check_element<E>(from.via.array.ptr[i], detail::element_name(name, i))
+            : void(),
+        ++i),
+       ...);
+    }(ElementsOf<F>());
+  } else if constexpr (requires(F & optional) { optional.value_or(*optional); }) {
+    detail::blame_element<typename F::value_type>(from, name);
   }
 }
 
@@ -134,7 +206,7 @@ template <class T>
 constexpr bool renames_fields() {
   if constexpr (requires { T::ph_renamed; }) {
     for (const Renamed& field : T::ph_renamed)
-      if (!has_field(field_names<T>(), field.is)) return false;
+      if (!detail::has_field(field_names<T>(), field.is)) return false;
   }
   return true;
 }
@@ -157,11 +229,11 @@ concept ReadFlat = HasFields<T> && HasDefault<T> && Flat<T> && ReadByFields<T>;
 template <class T>
 std::uint32_t labelled_place(const msgpack::object_array& labels, std::uint32_t field) {
   const auto name_at = [&](std::uint32_t at) {
-    return present_name<T>({labels.ptr[at].via.str.ptr, labels.ptr[at].via.str.size});
+    return detail::present_name<T>({labels.ptr[at].via.str.ptr, labels.ptr[at].via.str.size});
   };
   for (std::uint32_t at = 0; at < labels.size; ++at)
-    if (name_at(at) == field_name(field_names<T>(), field)) return at;
-  return field < labels.size && !has_field(field_names<T>(), name_at(field)) ? field : labels.size;
+    if (name_at(at) == detail::field_name(field_names<T>(), field)) return at;
+  return field < labels.size && !detail::has_field(field_names<T>(), name_at(field)) ? field : labels.size;
 }
 }  // namespace detail
 

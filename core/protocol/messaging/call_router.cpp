@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/api/entity_declarations.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
@@ -13,6 +14,17 @@
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
+
+namespace {
+
+/// Nobody starts an entity, so for an id of that form a missing type is the likelier cause.
+std::string unknown_id(std::string_view id) {
+  const auto type = entity_type_in(id);
+  return "no child '" + shortened(id) + "'" +
+         (type.empty() ? "" : ", and no node declares the entity type '" + shortened(type) + "'");
+}
+
+}  // namespace
 
 namespace {
 constexpr std::uint32_t kMaxHops = 8;
@@ -105,7 +117,7 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
     if (has_cut_join_short(membership_))
       return ends_.fail(request, ErrorCode::stopped, "this node leaves before it has joined"), true;
     if (!membership_.joined() || durables_.look_for(request.id)) return false;
-    ends_.fail(request, ErrorCode::no_such_child, "no child '" + shortened(request.id) + "'");
+    ends_.fail(request, ErrorCode::no_such_child, unknown_id(request.id));
     return true;
   }
   if (request.number && request.number->strict && !child->durable()) {  // it was not known when the call came

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "processhub/config.hpp"
+#include "processhub/strategy_catalog.hpp"
 #include "tests/unit/config/temporary_file.hpp"
 
 namespace mistakes_test {
@@ -55,15 +56,31 @@ TEST_CASE("files that are no INI files are refused at the line where they go wro
   });
 }
 
+TEST_CASE("an option that was appended to the last section is told where it belongs") {
+  for (const std::string section : {"[hub]\nid = x\n", "[child.a]\ntype = t\n", "[children.a]\ntype = t\n",
+                                    "[entity.a]\nidle = 1s\n", "[hook.a]\nfunction = f\n"})
+    for (const std::string key : {"store", "plugin", "name", "Pub-Listen"})
+      check_all({{section + key + " = x\n",
+                  "FILE:3: " + key + ": belongs at the top of the file, before the first section"}});
+  check_all({
+      {"[hub.a]\nplugin = x\n", "FILE:2: plugin: belongs at the top of the file, before the first section"},
+      {"[hub.a]\n[hub.a.child.b]\ntype = t\nstore = x\n", "FILE:4: store: belongs in the section [hub.a]"},
+  });
+  // Only a strategy or a plugin knows the keys of its own section.
+  CHECK(reject_unknown_options({{"plugin", "x"}}, {"url"}).error().message ==
+        "unknown option 'plugin'; known: url. The node's own 'plugin' belongs at the top of the file");
+  CHECK(reject_unknown_options({{"store", "x"}}, {"url"})
+            .error()
+            .message.ends_with("or in its section [hub.ID]"));
+}
+
 TEST_CASE("unknown keys and sections are refused, with the nearest known one") {
   check_all({
       {"name = a\nlisen = tcp://127.0.0.1:1\n", "FILE:2: lisen: unknown option; did you mean 'listen'?"},
       {"heartbeat = 5s\n", "FILE:1: heartbeat: unknown option"},
       {"list = 5s\n", "FILE:1: list: unknown option; did you mean 'listen'?"},
       {"hub.id = x\n", "FILE:1: hub.id: unknown option; the id of the hub belongs in the section [hub]"},
-      {"[hub]\nname = x\n", "FILE:2: name: unknown option"},
-      {"[hub]\nid = x\nlisten = tcp://127.0.0.1:1\n",
-       "FILE:3: listen: belongs at the top of the file, before the first section"},
+      {"[hub]\ntitle = x\n", "FILE:2: title: unknown option"},
       {"[child.a]\ntype = t\narg = 1\n", "FILE:3: arg: unknown option; did you mean 'args'?"},
       {"[child.a]\ntype = t\ncount = 1\n", "FILE:3: count: unknown option"},
       {"[hub.a]\nid = x\n", "FILE:2: id: unknown option"},
