@@ -51,7 +51,7 @@ class AskedState {
   AskedState(const AskedState&) = delete;
   AskedState& operator=(const AskedState&) = delete;
   ~AskedState() {
-    if (ready() && !heard_ && !answer()) report_unheard(context_, answer().error());
+    if (ready() && !heard_ && !answer()) detail::report_unheard(context_, answer().error());
   }
 
   bool ready() const { return make_answer_ != nullptr; }
@@ -97,8 +97,8 @@ class AskedState {
   void resume_readers(MakeAnswer make_answer) {
     make_answer_ = make_answer;
     for (auto& [then, handler] : std::exchange(then_, {})) {
-      if (was_undone(handler)) continue;
-      continue_handler(handler);
+      if (detail::was_undone(handler)) continue;
+      detail::continue_handler(handler);
       then(answer());
     }
     if (const auto waiting = std::exchange(waiting_, nullptr)) waiting.resume();

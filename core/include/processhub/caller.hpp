@@ -27,17 +27,18 @@ class PROCESSHUB_API Caller {
   /// Waits for the answer. Inside a worker it sends nothing and says `would_block`.
   template <class R = detail::DeducedAnswer, class M>
   Result<detail::AnswerTo<R, M>> call(std::string_view id, const M& message) const {
-    return read<detail::AnswerTo<R, M>>(call_raw(id, message_name<M>(), encode(message)));
+    return read<detail::AnswerTo<R, M>>(call_raw(id, message_name<M>(), processhub::encode(message)));
   }
   /// With another timeout than 5 s, say: `{.timeout = 1s}`. The options come with trace.hpp.
   template <class R = detail::DeducedAnswer, class M>
   Result<detail::AnswerTo<R, M>> call(std::string_view id, const M& message,
                                       const CallOptions& options) const {
-    return read<detail::AnswerTo<R, M>>(call_raw(id, message_name<M>(), encode(message), options));
+    return read<detail::AnswerTo<R, M>>(
+        call_raw(id, message_name<M>(), processhub::encode(message), options));
   }
   template <class M>
   Result<void> cast(std::string_view id, const M& message) const {
-    return cast_raw(id, message_name<M>(), encode(message));
+    return cast_raw(id, message_name<M>(), processhub::encode(message));
   }
 
  private:

@@ -74,7 +74,7 @@ class PROCESSHUB_API Client {
   Future<detail::AnswerTo<R, M>> call(std::string_view id, const M& message, const CallOptions& options) {
     using Answer = detail::AnswerTo<R, M>;
     auto answered = std::make_shared<detail::TypedCall<Answer>>();
-    call_then(id, message_name<M>(), encode(message), options, false, answered);
+    call_then(id, message_name<M>(), processhub::encode(message), options, false, answered);
     return Future<Answer>(std::move(answered));
   }
   /// Asks every instance that runs, as the asked node knows them.
@@ -92,12 +92,12 @@ class PROCESSHUB_API Client {
   }
   template <class M>
   Result<void> cast(std::string_view id, const M& message) {
-    return cast_raw(id, message_name<M>(), encode(message));
+    return cast_raw(id, message_name<M>(), processhub::encode(message));
   }
   /// To another instance than the active one, or to all of them.
   template <class M>
   Result<void> cast(std::string_view id, const M& message, To to) {
-    return cast_to(id, message_name<M>(), encode(message), to);
+    return cast_to(id, message_name<M>(), processhub::encode(message), to);
   }
   template <class M>
   Result<void> cast_all(std::string_view id, const M& message) {
@@ -123,19 +123,19 @@ class PROCESSHUB_API Client {
   /// To every child with the tag, each once; in no order with other messages. Errors: overloaded, stopped.
   template <class M>
   Result<void> broadcast(std::string_view tag, const M& message) {
-    return broadcast_raw(tag, message_name<M>(), encode(message));
+    return broadcast_raw(tag, message_name<M>(), processhub::encode(message));
   }
   /// To every instance of these children.
   template <class M>
   Result<void> broadcast_all(std::string_view tag, const M& message) {
-    return broadcast_to(tag, message_name<M>(), encode(message), To::all);
+    return broadcast_to(tag, message_name<M>(), processhub::encode(message), To::all);
   }
   /// To all subscribers of a matching pattern; see topic.hpp. It is on its way to a node when this returns,
   /// and may be lost with the connection. Errors: invalid (the name, a body over kMaxTopicBody), overloaded,
   /// stopped.
   template <class M>
   Result<void> publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    return publish_raw(topic, message_name<M>(), encode(message), options);
+    return publish_raw(topic, message_name<M>(), processhub::encode(message), options);
   }
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});

@@ -47,7 +47,7 @@ class FlatReader {
     const auto all = [this](auto&... field) {
       return tag() == kArray + sizeof...(field) && (get(field) && ...);
     };
-    return fields_of(value)(all) && left_.empty();
+    return detail::fields_of(value)(all) && left_.empty();
   }
 
  private:

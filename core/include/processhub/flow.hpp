@@ -42,7 +42,7 @@ class StepAwait final : private StepReader {
  private:
   using Value = typename ValueOf<T>::Type;
   Result<void> read(const EncodedValue& value, const std::optional<StoredError>& error) override {
-    result_ = error ? Result<Value>(error->error()) : decode_stored<Value>(value);
+    result_ = error ? Result<Value>(error->error()) : detail::decode_stored<Value>(value);
     return error || result_ ? Result<void>() : result_.error();
   }
 

@@ -34,7 +34,8 @@ struct Form<T> {
   static void take(const msgpack::object& from, T& value) {
     Number number{};
     if (from.type == msgpack::type::STR)
-      number = static_cast<Number>(enum_value_named({from.via.str.ptr, from.via.str.size}, kEnumNames<T>));
+      number =
+          static_cast<Number>(detail::enum_value_named({from.via.str.ptr, from.via.str.size}, kEnumNames<T>));
     else
       from.convert(number);
     value = static_cast<T>(number);

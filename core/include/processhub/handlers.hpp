@@ -92,16 +92,16 @@ struct HandlerMark {
 template <class R>
 void answer(Delivery& d, const R& result) {
   if constexpr (IsResult<R>::value)
-    if (!result && !d.reply) d.refused = as_answer(result.error());
+    if (!result && !d.reply) d.refused = detail::as_answer(result.error());
   if (!d.reply) return;
-  d.reply->finish(answer_of(result, d.named_reply));
+  d.reply->finish(detail::answer_of(result, d.named_reply));
   d.reply = nullptr;
 }
 
 /// Whether the bytes are a T.
 template <class T>
 Result<void> check_as(std::string_view bytes) {
-  const auto value = decode<T>(bytes);
+  const auto value = processhub::decode<T>(bytes);
   return value ? Result<void>() : value.error();
 }
 
@@ -119,14 +119,14 @@ struct ReturningHandler {
   using Answer = R;
   static constexpr HandlerKind kKind = HandlerKind::returning;
   static void invoke(Worker& worker, Delivery& d) {
-    auto message = decode<Message>(d.body);
-    if (!message) return refuse(d, message.error());
+    auto message = processhub::decode<Message>(d.body);
+    if (!message) return detail::refuse(d, message.error());
     auto& self = static_cast<W&>(worker);
     if constexpr (std::is_void_v<R>) {
       (self.*Method)(std::forward<Param>(*message));
       answer(d, Result<void>());
     } else {
-      answer(d, (self.*Method)(std::forward<Param>(*message)));
+      detail::answer(d, (self.*Method)(std::forward<Param>(*message)));
     }
   }
 };
@@ -136,10 +136,10 @@ struct ReturningHandler {
 template <class M>
 Result<M> decode_for_later(Delivery& d, std::shared_ptr<ReplyHolder>& holder) {
   holder = std::make_shared<ReplyHolder>(std::exchange(d.reply, nullptr), d.named_reply);
-  auto message = decode<M>(borrows_bytes<M, true>() ? holder->keep(d.body) : d.body);
+  auto message = processhub::decode<M>(borrows_bytes<M, true>() ? holder->keep(d.body) : d.body);
   if (message) return message;
   d.reply = holder->release();
-  refuse(d, message.error());
+  detail::refuse(d, message.error());
   return message;
 }
 
@@ -151,7 +151,7 @@ struct ReplyingHandler {
   static constexpr HandlerKind kKind = HandlerKind::replying;
   static void invoke(Worker& worker, Delivery& d) {
     std::shared_ptr<ReplyHolder> holder;
-    auto message = decode_for_later<Message>(d, holder);
+    auto message = detail::decode_for_later<Message>(d, holder);
     if (!message) return;
     (static_cast<W&>(worker).*Method)(std::forward<Param>(*message), Reply<R>(std::move(holder)));
   }
@@ -165,7 +165,7 @@ RootTask answer_with_task(TaskSet&, W& self, M message, std::shared_ptr<ReplyHol
     holder->finish(answer_of(Result<void>(), holder->named()));
   } else {
     const auto result = co_await (self.*Method)(std::forward<Param>(message));
-    holder->finish(answer_of(result, holder->named()));
+    holder->finish(detail::answer_of(result, holder->named()));
   }
 }
 
@@ -177,11 +177,11 @@ struct TaskHandler {
   static constexpr HandlerKind kKind = HandlerKind::coroutine;
   static void invoke(Worker& worker, Delivery& d) {
     std::shared_ptr<ReplyHolder> holder;
-    auto message = decode_for_later<Message>(d, holder);
+    auto message = detail::decode_for_later<Message>(d, holder);
     if (!message) return;
     auto& self = static_cast<W&>(worker);
-    answer_with_task<R, Param, Method>(TaskAccess::tasks_of(worker), self, std::move(*message),
-                                       std::move(holder))
+    detail::answer_with_task<R, Param, Method>(TaskAccess::tasks_of(worker), self, std::move(*message),
+                                               std::move(holder))
         .place->handle.resume();
   }
 };
@@ -253,12 +253,14 @@ struct SingleFunction {
 template <class V>
 struct ViewIn {
   using Type = V;
-  static Bytes encode(const V& view) { return encode_named(view); }
+  static Bytes encode(const V& view) { return processhub::encode_named(view); }
 };
 template <class V>
 struct ViewIn<std::optional<V>> {
   using Type = V;
-  static Bytes encode(const std::optional<V>& view) { return view ? encode_named(*view) : Bytes(); }
+  static Bytes encode(const std::optional<V>& view) {
+    return view ? processhub::encode_named(*view) : Bytes();
+  }
 };
 
 template <class W, class Returned, auto Method>

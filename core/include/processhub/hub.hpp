@@ -162,12 +162,12 @@ class PROCESSHUB_API Hub {
 
   template <class M>
   Result<void> cast(std::string_view id, const M& message) {
-    return cast_raw(id, message_name<M>(), encode(message));
+    return cast_raw(id, message_name<M>(), processhub::encode(message));
   }
   /// To another instance than the active one, or to all of them.
   template <class M>
   Result<void> cast(std::string_view id, const M& message, To to) {
-    return cast_to(id, message_name<M>(), encode(message), to);
+    return cast_to(id, message_name<M>(), processhub::encode(message), to);
   }
   template <class M>
   Result<void> cast_all(std::string_view id, const M& message) {
@@ -193,7 +193,7 @@ class PROCESSHUB_API Hub {
   Future<detail::AnswerTo<R, M>> call(std::string_view id, const M& message, const CallOptions& options) {
     using Answer = detail::AnswerTo<R, M>;
     auto answered = std::make_shared<detail::TypedCall<Answer>>();
-    call_then(id, message_name<M>(), encode(message), options, answered);
+    call_then(id, message_name<M>(), processhub::encode(message), options, answered);
     return Future<Answer>(std::move(answered));
   }
   /// Stores the message for a durable child or entity, which handles it exactly once. Complete when the store
@@ -217,12 +217,12 @@ class PROCESSHUB_API Hub {
   /// To every child with the tag, each once. Errors only if the command queue is full.
   template <class M>
   Result<void> broadcast(std::string_view tag, const M& message) {
-    return broadcast_raw(tag, message_name<M>(), encode(message));
+    return broadcast_raw(tag, message_name<M>(), processhub::encode(message));
   }
   /// To every instance of these children.
   template <class M>
   Result<void> broadcast_all(std::string_view tag, const M& message) {
-    return broadcast_to(tag, message_name<M>(), encode(message), To::all);
+    return broadcast_to(tag, message_name<M>(), processhub::encode(message), To::all);
   }
   /// `named`: the answer carries field names (a msgpack map).
   Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
@@ -236,7 +236,7 @@ class PROCESSHUB_API Hub {
   /// over kMaxTopicBody), overloaded (the command queue is full; nothing was published), stopped.
   template <class M>
   Result<void> publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    return publish_raw(topic, detail::published_name<M>(), encode(message), options);
+    return publish_raw(topic, detail::published_name<M>(), processhub::encode(message), options);
   }
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});

@@ -230,7 +230,7 @@ template <class T>
 constexpr bool inherits_name() {
   if constexpr (requires { class_of_name<&T::ph_name>(); }) {
     constexpr auto owner = class_of_name<&T::ph_name>();
-    return !owner.empty() && class_name(owner) != class_name(full_type_name<T>());
+    return !owner.empty() && detail::class_name(owner) != detail::class_name(full_type_name<T>());
   } else {
     return false;
   }

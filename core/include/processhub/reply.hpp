@@ -35,13 +35,14 @@ inline Error as_answer(Error error) {
 template <class R>
 Result<Bytes> answer_of(const R& value, bool named) {
   if constexpr (!IsResult<R>::value) {
-    return ResultAccess::of([&] { return named ? encode_named_answer(value) : encode(value); });
+    return ResultAccess::of(
+        [&] { return named ? detail::encode_named_answer(value) : processhub::encode(value); });
   } else if (!value) {
-    return as_answer(value.error());
+    return detail::as_answer(value.error());
   } else if constexpr (std::is_void_v<typename R::value_type>) {
     return Bytes("\xc0", 1);  // msgpack nil
   } else {
-    return answer_of(*value, named);
+    return detail::answer_of(*value, named);
   }
 }
 

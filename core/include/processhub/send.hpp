@@ -31,7 +31,7 @@ struct BracedSendOptions {
     constexpr Span() = default;
     constexpr explicit Span(std::chrono::milliseconds::rep count) : time(count) {}
     template <std::convertible_to<std::chrono::milliseconds> T>
-    constexpr Span(const T& given) : time(in_range(given)) {}
+    constexpr Span(const T& given) : time(processhub::in_range(given)) {}
     /// For `{options}`, which initializes the first member.
     constexpr Span(const SendOptions& options) : whole(options) {}
 

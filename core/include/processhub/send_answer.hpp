@@ -25,7 +25,7 @@ struct Form<EncodedValue> {
     out.pack_bin_body(value.bytes.data(), static_cast<std::uint32_t>(value.bytes.size()));
   }
   static void take(const msgpack::object& from, EncodedValue& value) {
-    value.bytes = from.is_nil() ? Bytes() : encode(from);
+    value.bytes = from.is_nil() ? Bytes() : processhub::encode(from);
   }
 };
 
@@ -45,7 +45,7 @@ struct StoredError {
 /// The value may come from another version of its type, so unknown fields are skipped.
 template <class R>
 Result<R> decode_stored(const EncodedValue& value) {
-  return decode_state<R>(value.packed());
+  return processhub::decode_state<R>(value.packed());
 }
 
 }  // namespace detail

@@ -133,7 +133,7 @@ class Table {
   }
   static Bytes encode_value(const V& value) {
     const detail::UsesTableStorage for_inner_tables(nullptr, detail::TableForm::named);
-    return encode_named(value);
+    return processhub::encode_named(value);
   }
 
   /// Returns its number.
@@ -150,15 +150,15 @@ class Table {
     if (storage.keep(place_)) {
       for (const auto& key : changed_) {
         const auto entry = entries_.find(key);
-        auto now = entry != end() ? std::optional(encode(entry->first)) : std::nullopt;
-        if (auto before = encode(key); before != now) write(std::move(before), std::nullopt);
+        auto now = entry != end() ? std::optional(processhub::encode(entry->first)) : std::nullopt;
+        if (auto before = processhub::encode(key); before != now) write(std::move(before), std::nullopt);
         if (now) write(std::move(*now), encode_value(entry->second));
       }
     } else {
       std::set<Bytes> keys;
       for (const auto& entry : entries_) {
-        write(encode(entry.first), encode_value(entry.second));
-        if (newer_) keys.insert(encode(entry.first));
+        write(processhub::encode(entry.first), encode_value(entry.second));
+        if (newer_) keys.insert(processhub::encode(entry.first));
       }
       if (newer_) newer_->keep_only(keys);
     }
@@ -169,7 +169,7 @@ class Table {
   void pack_with_newer_fields(auto& out) const {
     std::vector<detail::NewerEntries::Stored> rows;
     for (const auto& entry : entries_)
-      for (auto& row : newer_->rows_of(encode(entry.first), encode_value(entry.second)))
+      for (auto& row : newer_->rows_of(processhub::encode(entry.first), encode_value(entry.second)))
         rows.push_back(std::move(row));
     out.pack_map(static_cast<std::uint32_t>(rows.size()));
     for (const auto& row : rows)
@@ -180,13 +180,13 @@ class Table {
   /// False: no save would ever replace or erase this row.
   bool load_row(detail::NewerEntries& newer, std::string_view stored_key, std::string_view stored_value,
                 K key, V value) {
-    detail::NewerEntries::Row row{stored_key, stored_value, encode(key), encode_value(value)};
+    detail::NewerEntries::Row row{stored_key, stored_value, processhub::encode(key), encode_value(value)};
     const auto entry = entries_.lower_bound(key);
     if (entry == end() || entries_.key_comp()(key, entry->first)) {
       entries_.emplace_hint(entry, std::move(key), std::move(value));
       return newer.add(std::move(row));
     }
-    if (!newer.add_equivalent(std::move(row), encode(entry->first), encode_value(entry->second)))
+    if (!newer.add_equivalent(std::move(row), processhub::encode(entry->first), encode_value(entry->second)))
       return false;
     entries_.emplace(std::move(entries_.extract(entry).key()), std::move(value));
     return true;
@@ -196,8 +196,8 @@ class Table {
     auto newer = std::make_shared<detail::NewerEntries>(&detail::shape_of<V>);
     bool must_be_rewritten = false;
     place_ = storage.read(number, [&](std::string_view stored_key, std::string_view stored_value) {
-      auto key = decode_state<K>(stored_key);
-      auto value = decode_state<V>(stored_value);
+      auto key = processhub::decode_state<K>(stored_key);
+      auto value = processhub::decode_state<V>(stored_value);
       if (!key || !value) throw std::invalid_argument((key ? value.error() : key.error()).message);
       if (!load_row(*newer, stored_key, stored_value, std::move(*key), std::move(*value)))
         must_be_rewritten = true;
@@ -213,7 +213,8 @@ class Table {
       std::pair<K, V> entry{};
       pair.key.convert(entry.first);
       pair.val.convert(entry.second);
-      load_row(*newer, encode(pair.key), encode(pair.val), std::move(entry.first), std::move(entry.second));
+      load_row(*newer, processhub::encode(pair.key), processhub::encode(pair.val), std::move(entry.first),
+               std::move(entry.second));
     }
     newer_ = std::move(newer);
   }
@@ -236,7 +237,7 @@ struct Form<Table<K, V>> {
     auto* storage = current_table_storage();
     if constexpr (std::is_same_v<decltype(out), NamedPacker&>)
       if (current_table_form() == TableForm::named)
-        return pack_container<Naming::everywhere>(out, table.entries_);
+        return detail::pack_container<Naming::everywhere>(out, table.entries_);
     if (storage == nullptr && current_table_form() == TableForm::complete && table.newer_ &&
         !table.newer_->empty())
       return table.pack_with_newer_fields(out);
@@ -245,7 +246,7 @@ struct Form<Table<K, V>> {
     out.pack_array(2).pack(kTableLabel).pack(table.save(*storage));
   }
   static void put_named(NamedPacker& out, const Table<K, V>& table) {
-    pack_container<Naming::of_answers>(out, table.entries_);
+    detail::pack_container<Naming::of_answers>(out, table.entries_);
   }
   static void take(const msgpack::object& from, Table<K, V>& table) {
     table.clear();

@@ -111,7 +111,7 @@ template <class T>
 WorkerOperation<T> as_operation(const Future<T>& future) {
   auto* link = current_worker_link();
   if (link == nullptr) throw std::logic_error("processhub: a Task can await a Future only inside a worker");
-  return start_completion<T>(
+  return detail::start_completion<T>(
       *link, [&](WorkerCompletion<T> done) { future.then(std::move(done)); }, std::nullopt);
 }
 
@@ -143,8 +143,8 @@ struct TaskPromiseBase {
     static_assert(!std::is_lvalue_reference_v<A> || !kIsBorrowing<std::remove_cvref_t<A>>,
                   "after an early return, this blocking function would use variables that are gone: await it "
                   "at once, pass it to when_all(), or capture by value");
-    if constexpr (requires { as_operation(awaitable); })
-      return as_operation(awaitable);
+    if constexpr (requires { detail::as_operation(awaitable); })
+      return detail::as_operation(awaitable);
     else if constexpr (std::is_lvalue_reference_v<A> && kIsTask<std::remove_cvref_t<A>>)
       return NamedTaskAwait<std::remove_cvref_t<A>>{awaitable};
     else if constexpr (ForeignAwaitable<A>)

@@ -198,7 +198,7 @@ class PROCESSHUB_API Cluster {
                                              const CallOptions& options) {
     using Value = detail::AnswerTo<R, M>;
     Pending<Value> pending;
-    begin_call_raw(node, id, message_name<M>(), encode(message), options,
+    begin_call_raw(node, id, message_name<M>(), processhub::encode(message), options,
                    [answer = pending.answer_](Result<Bytes> bytes) {
                      answer->emplace(detail::decode_answer<Value>(bytes));
                    });
@@ -206,22 +206,22 @@ class PROCESSHUB_API Cluster {
   }
   template <class M>
   Result<void> cast(std::string_view node, std::string_view id, const M& message) {
-    return cast_raw(node, id, message_name<M>(), encode(message));
+    return cast_raw(node, id, message_name<M>(), processhub::encode(message));
   }
   /// To another instance than the active one, or to all of them.
   template <class M>
   Result<void> cast(std::string_view node, std::string_view id, const M& message, To to) {
-    return cast_raw(node, id, message_name<M>(), encode(message), to);
+    return cast_raw(node, id, message_name<M>(), processhub::encode(message), to);
   }
   template <class M>
   Result<void> broadcast(std::string_view node, std::string_view tag, const M& message) {
-    return broadcast_raw(node, tag, message_name<M>(), encode(message));
+    return broadcast_raw(node, tag, message_name<M>(), processhub::encode(message));
   }
   /// As Hub::publish, on a node and not a client.
   template <class M>
   Result<void> publish(std::string_view node, std::string_view topic, const M& message,
                        PublishOptions options = {}) {
-    return publish_raw(node, topic, detail::published_name<M>(), encode(message), options);
+    return publish_raw(node, topic, detail::published_name<M>(), processhub::encode(message), options);
   }
   Result<void> publish_raw(std::string_view node, std::string_view topic, std::string_view message,
                            Bytes body, PublishOptions options = {});

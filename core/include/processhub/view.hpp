@@ -89,7 +89,7 @@ PROCESSHUB_API FindCall find_call(std::string_view type, const FindOptions& opti
 
 template <class V>
 FindCall find_call_for(std::string_view type, const FindOptions& options) {
-  return find_call(type, options, !std::is_same_v<V, NoView>);
+  return detail::find_call(type, options, !std::is_same_v<V, NoView>);
 }
 
 /// A row may come from an older or a newer class, so unknown fields are skipped.
@@ -97,7 +97,7 @@ template <class V>
 Result<ViewPage<V>> decode_page(const Result<Bytes>& answer) {
   if (!answer) return answer.error();
   const ReadsState any_version;
-  auto page = decode_owned<ViewPage<V>>(*answer);
+  auto page = detail::decode_owned<ViewPage<V>>(*answer);
   if (page) return page;
   return {ErrorCode::invalid, "find: a row does not fit the view's type (" + page.error().message +
                                   "); after a change of the type, run `hubctl views rebuild`"};

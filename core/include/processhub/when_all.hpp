@@ -18,20 +18,20 @@ template <class A>
 concept Awaitable = ForeignAwaitable<A&> || requires {
   typename A::ph_resumes_in_turn;
 } || requires(A& a) {
-  as_operation(a);
+  detail::as_operation(a);
 };
 
 template <Awaitable A>
 auto await_result(A& awaitable) {
-  if constexpr (requires { as_operation(awaitable); })
-    return as_operation(awaitable).operator co_await().await_resume();
+  if constexpr (requires { detail::as_operation(awaitable); })
+    return detail::as_operation(awaitable).operator co_await().await_resume();
   else if constexpr (requires { awaitable.operator co_await(); })
     return awaitable.operator co_await().await_resume();
   else
     return awaitable.await_resume();
 }
 template <class A>
-using AwaitResult = decltype(await_result(std::declval<A&>()));
+using AwaitResult = decltype(detail::await_result(std::declval<A&>()));
 template <class A>
 using AwaitValue = std::conditional_t<std::is_void_v<AwaitResult<A>>, std::monostate, AwaitResult<A>>;
 
@@ -77,12 +77,12 @@ class RunningTask {
 
 template <class First, class... Others>
 Task<std::tuple<AwaitValue<First>, AwaitValue<Others>...>> await_each(First& first, Others&... others) {
-  RunningTask<AwaitValue<First>> head(await_value(first));
+  RunningTask<AwaitValue<First>> head(detail::await_value(first));
   if constexpr (sizeof...(Others) == 0) {
     co_await head.end();
     co_return std::tuple<AwaitValue<First>>(head.take());
   } else {
-    RunningTask<std::tuple<AwaitValue<Others>...>> tail(await_each(others...));
+    RunningTask<std::tuple<AwaitValue<Others>...>> tail(detail::await_each(others...));
     co_await head.end();
     co_await tail.end();
     std::tuple<AwaitValue<First>> value(head.take());

@@ -309,7 +309,7 @@ class PROCESSHUB_API WorkerTypes {
   static Args read_args(std::string_view bytes) {
     if constexpr (requires { Args{}; })
       if (bytes.empty()) return Args{};
-    auto args = decode<Args>(bytes);
+    auto args = processhub::decode<Args>(bytes);
     if (!args) throw std::invalid_argument("args: " + args.error().message);
     return std::move(*args);
   }

@@ -66,12 +66,12 @@ class PROCESSHUB_API WorkerContext {
   /// Sends without waiting and without an answer. What cannot be delivered is a dead letter, counted.
   template <class M>
   void cast(std::string_view to, const M& message) {
-    cast_raw(to, message_name<M>(), encode(message));
+    cast_raw(to, message_name<M>(), processhub::encode(message));
   }
   /// To another instance than the active one, or to all of them.
   template <class M>
   void cast(std::string_view id, const M& message, To to) {
-    hub().cast_to(id, message_name<M>(), encode(message), to);
+    hub().cast_to(id, message_name<M>(), processhub::encode(message), to);
   }
   template <class M>
   void cast_all(std::string_view id, const M& message) {
@@ -80,12 +80,12 @@ class PROCESSHUB_API WorkerContext {
   /// To every instance of the children with the tag.
   template <class M>
   void broadcast_all(std::string_view tag, const M& message) {
-    hub().broadcast_all(tag, message_name<M>(), encode(message));
+    hub().broadcast_all(tag, message_name<M>(), processhub::encode(message));
   }
   /// The same to every child with the tag, each once; also to this worker, if it has it.
   template <class M>
   void broadcast(std::string_view tag, const M& message) {
-    broadcast_raw(tag, message_name<M>(), encode(message));
+    broadcast_raw(tag, message_name<M>(), processhub::encode(message));
   }
   /// Stores the message for a durable child or entity, which handles it exactly once, in order. A durable
   /// worker's message is saved together with its state. Throws if there is no store of format 2, and
@@ -109,7 +109,7 @@ class PROCESSHUB_API WorkerContext {
   template <class R = detail::DeducedAnswer, class M, class F>
   void call(std::string_view to, const M& message, const CallOptions& options, F then) {
     using Answer = detail::AnswerTo<R, M>;
-    call_raw(to, message_name<M>(), encode(message), options,
+    call_raw(to, message_name<M>(), processhub::encode(message), options,
              [then = std::move(then)](Result<Bytes> answer) mutable {
                if constexpr (detail::ReturnsTask<F, Result<Answer>>)
                  detail::spawn_in_turn(
@@ -133,9 +133,10 @@ class PROCESSHUB_API WorkerContext {
                   "`const Take take{...}; co_await ctx().call<R>(to, take)`");
     using Message = std::remove_cvref_t<M>;
     const auto state = std::make_shared<detail::AskedState<Answer>>(*this);
-    call_raw(to, message_name<Message>(), encode<Message>(message), options, [state](Result<Bytes> answer) {
-      state->template finish<&detail::decode_answer<Answer>>(std::move(answer));
-    });
+    call_raw(to, message_name<Message>(), processhub::encode<Message>(message), options,
+             [state](Result<Bytes> answer) {
+               state->template finish<&detail::decode_answer<Answer>>(std::move(answer));
+             });
     return Asked<Answer>(state);
   }
   /// Asks every instance that runs. An error: none does.
@@ -227,11 +228,11 @@ class PROCESSHUB_API WorkerContext {
   virtual TimerId every(std::chrono::milliseconds period, std::function<void()> action) = 0;
   template <class Rep, class Period>
   TimerId after(std::chrono::duration<Rep, Period> delay, std::function<void()> action) {
-    return after(in_range(delay), std::move(action));
+    return after(processhub::in_range(delay), std::move(action));
   }
   template <class Rep, class Period>
   TimerId every(std::chrono::duration<Rep, Period> period, std::function<void()> action) {
-    return every(in_range(period), std::move(action));
+    return every(processhub::in_range(period), std::move(action));
   }
   /// A callback that returns a Task spawns it. `every` does not wait for the Task of the previous period.
   template <detail::ReturnsTask F, class Rep = std::int64_t, class Period = std::milli>
@@ -252,7 +253,7 @@ class PROCESSHUB_API WorkerContext {
   /// large, throws std::invalid_argument.
   template <class M>
   void publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    publish_raw(topic, detail::published_name<M>(), encode(message), options);
+    publish_raw(topic, detail::published_name<M>(), processhub::encode(message), options);
   }
   virtual void publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options) = 0;
@@ -383,11 +384,11 @@ class PROCESSHUB_API WorkerContext {
   }
   template <class M, class Unit>
   void remind(std::string_view name, std::chrono::sys_time<Unit> when, const M& message) {
-    remind(name, in_range(when), message);
+    remind(name, processhub::in_range(when), message);
   }
   template <class M, class Rep, class Period>
   void remind(std::string_view name, std::chrono::duration<Rep, Period> delay, const M& message) {
-    remind(name, in_range(delay), message);
+    remind(name, processhub::in_range(delay), message);
   }
   virtual void remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                           std::string_view message, Bytes body);
@@ -480,7 +481,7 @@ class [[nodiscard]] SavedAwait {
 inline detail::SleepAwait WorkerContext::sleep(std::chrono::milliseconds delay) { return {*this, delay}; }
 template <class Rep, class Period>
 detail::SleepAwait WorkerContext::sleep(std::chrono::duration<Rep, Period> delay) {
-  return sleep(in_range(delay));
+  return sleep(processhub::in_range(delay));
 }
 inline detail::SavedAwait WorkerContext::saved() { return detail::SavedAwait(*this); }
 

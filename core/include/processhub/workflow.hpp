@@ -65,13 +65,13 @@ namespace detail {
 template <class T>
 Result<Bytes> stored_result(const T& value) {
   if constexpr (!IsResult<T>::value) {
-    return encode_named(value);
+    return processhub::encode_named(value);
   } else if (!value) {
     return value.error();
   } else if constexpr (std::is_void_v<typename T::value_type>) {
     return Bytes();
   } else {
-    return stored_result(*value);
+    return detail::stored_result(*value);
   }
 }
 
@@ -96,7 +96,7 @@ decltype(auto) do_work(Work& work, [[maybe_unused]] std::string_view key,
 
 template <class Work, class... Item>
 using WorkResult =
-    std::remove_cvref_t<decltype(do_work(std::declval<Work&>(), {}, {}, std::declval<Item&>()...))>;
+    std::remove_cvref_t<decltype(detail::do_work(std::declval<Work&>(), {}, {}, std::declval<Item&>()...))>;
 
 /// Work without a result cannot say whether it has given up, so it has if it was told to.
 template <class Work, class... Item>
@@ -105,11 +105,11 @@ Result<Bytes> stored_result_of(Work& work, std::string_view key, const std::stop
       !std::is_same_v<WorkResult<Work, Item...>, Error>,
       "the function of a run returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
   if constexpr (std::is_void_v<WorkResult<Work, Item...>>) {
-    do_work(work, key, stop, item...);
+    detail::do_work(work, key, stop, item...);
     if (kTakesStopToken<Work, Item&...> && stop.stop_requested()) return Error{};
     return Bytes();
   } else {
-    return stored_result(do_work(work, key, stop, item...));
+    return detail::stored_result(detail::do_work(work, key, stop, item...));
   }
 }
 }  // namespace detail
@@ -203,7 +203,7 @@ class Steps {
   }
   template <class Rep, class Period>
   [[nodiscard]] Step<Result<void>> sleep(std::string_view name, std::chrono::duration<Rep, Period> duration) {
-    return sleep(name, in_range(duration));
+    return sleep(name, processhub::in_range(duration));
   }
   /// The next signal of this type, also one that came earlier. An error: `timeout`, or the workflow is
   /// cancelled.
@@ -215,7 +215,7 @@ class Steps {
   template <class Signal, class Rep, class Period>
   [[nodiscard]] Step<Result<Signal>> receive(std::string_view name,
                                              std::chrono::duration<Rep, Period> timeout) {
-    return receive<Signal>(name, std::optional(in_range(timeout)));
+    return receive<Signal>(name, std::optional(processhub::in_range(timeout)));
   }
   /// The index of the first of these receives, sleeps and calls to end. Await that step for its result, which
   /// may be a cancel. The others stay open, but a receive takes no signal until it is awaited again.
@@ -255,7 +255,7 @@ class Steps {
     std::vector<Step<Result<Value>>> open;
     open.reserve(works.size());
     for (auto& work : works) open.push_back(begin_run<Value>(name, options, std::move(work)));
-    const auto all = when_all(std::move(open));
+    const auto all = processhub::when_all(std::move(open));
     co_return co_await all;
   }
   template <class Answer, class M>
@@ -312,7 +312,7 @@ WorkflowDefinition::Message workflow_message(IncompleteTypes& incomplete) {
            .check = &check_as<M>,
            .message_shape = &shape_of<M>,
            .answer_shape = &shape_of<Answer>},
-          [](std::string_view body) { return stored_result(decode<M>(body)); }};
+          [](std::string_view body) { return detail::stored_result(processhub::decode<M>(body)); }};
 }
 
 template <class Function>
@@ -339,7 +339,7 @@ Flow<Result<Bytes>> run_workflow(Steps& steps, std::unique_ptr<W> object, Result
     co_return Bytes();
   } else {
     const auto output = co_await flow;
-    co_return stored_result(output);
+    co_return detail::stored_result(output);
   }
 }
 #pragma GCC diagnostic pop
@@ -368,17 +368,19 @@ WorkflowDefinition define_workflow(WorkflowOptions options, Factory factory) {
                 "a workflow returns another type than the ph_answer of its input");
   IncompleteTypes incomplete;
   incomplete.inspect<Value>();
-  WorkflowDefinition all{
-      options, workflow_message<Input, Value>(incomplete), {workflow_message<Signals, void>(incomplete)...}};
+  WorkflowDefinition all{options,
+                         detail::workflow_message<Input, Value>(incomplete),
+                         {detail::workflow_message<Signals, void>(incomplete)...}};
   all.replay = [shared = std::make_shared<const Factory>(std::move(factory))](
                    Steps& steps, const EncodedValue& stored) -> Result<Flow<Result<Bytes>>> {
-    auto input = decode_stored<Input>(stored);
+    auto input = detail::decode_stored<Input>(stored);
     if (!input) return input.error();
-    return run_workflow<typename Signature::Answer>(steps, make_workflow<W>(*shared), std::move(input));
+    return detail::run_workflow<typename Signature::Answer>(steps, detail::make_workflow<W>(*shared),
+                                                            std::move(input));
   };
   all.answer = [](const EncodedValue& output, bool named) {
-    const auto value = decode_stored<Value>(output);
-    return value ? answer_of(value, named) : output.bytes;
+    const auto value = detail::decode_stored<Value>(output);
+    return value ? detail::answer_of(value, named) : output.bytes;
   };
   all.incomplete_types = incomplete.take();
   return all;

@@ -58,7 +58,7 @@ struct ResultAccess {
   template <class R>
   static Result<R> decode_keeping(std::string_view bytes) {
     KeptBytes kept(bytes);
-    auto result = decode<R>(kept.view());
+    auto result = processhub::decode<R>(kept.view());
     result.kept_ = std::move(kept);
     return result;
   }
@@ -77,14 +77,14 @@ Result<R> decode_owned(std::string_view bytes) {
   if constexpr (Borrows<R>)
     return ResultAccess::decode_keeping<R>(bytes);
   else
-    return decode<R>(bytes);
+    return processhub::decode<R>(bytes);
 }
 
 /// An answer that is no R counts as `no_reply`, because the handler has run.
 template <class R>
 Result<R> decode_answer(const Result<Bytes>& answer) {
   if (!answer) return answer.error();
-  auto value = decode_owned<R>(*answer);
+  auto value = detail::decode_owned<R>(*answer);
   if (!value)
     return {ErrorCode::no_reply,
             "the message was handled, but its answer has an unexpected type: " + value.error().message};

@@ -22,7 +22,7 @@ struct ListTypes {
 };
 
 template <class T>
-using FieldTypes = decltype(fields_of(std::declval<T&>())(ListTypes()));
+using FieldTypes = decltype(detail::fields_of(std::declval<T&>())(ListTypes()));
 
 template <class T>
 inline constexpr bool kIsStandard = full_type_name<T>().starts_with("std::");

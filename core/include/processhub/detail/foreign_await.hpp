@@ -35,7 +35,7 @@ inline constexpr bool kIsNeverResumed = std::is_same_v<std::remove_cvref_t<A>, s
 
 template <class A>
 concept TakesAnyHandle = requires(A&& awaitable, std::coroutine_handle<> handle) {
-  awaiter_of(std::forward<A>(awaitable)).await_suspend(handle);
+  detail::awaiter_of(std::forward<A>(awaitable)).await_suspend(handle);
 };
 
 template <class A>
@@ -45,7 +45,7 @@ template <class A>
 concept InTurnAwaitable =
     ResumesInTurn<A> && !std::is_same_v<typename std::remove_cvref_t<A>::ph_resumes_in_turn, KeepsHandler> &&
     requires(A && awaitable) {
-  awaiter_of(std::forward<A>(awaitable)).await_ready();
+  detail::awaiter_of(std::forward<A>(awaitable)).await_ready();
 };
 
 /// The handler and trace of a coroutine that the code of another handler may resume.
@@ -143,7 +143,7 @@ inline std::atomic<ResumedIn> resumptions_of{ResumedIn::nothing_yet};
 template <class A>
 class ForeignAwait {
  public:
-  explicit ForeignAwait(A&& awaitable) : awaiter_(awaiter_of(std::forward<A>(awaitable))) {}
+  explicit ForeignAwait(A&& awaitable) : awaiter_(detail::awaiter_of(std::forward<A>(awaitable))) {}
 
   bool await_ready() { return static_cast<bool>(awaiter_.await_ready()); }
   auto await_suspend(std::coroutine_handle<> waiting) {
@@ -174,7 +174,7 @@ struct InTurnRelay {
 template <class A>
 class InTurnAwait {
  public:
-  explicit InTurnAwait(A&& awaitable) : awaiter_(awaiter_of(std::forward<A>(awaitable))) {}
+  explicit InTurnAwait(A&& awaitable) : awaiter_(detail::awaiter_of(std::forward<A>(awaitable))) {}
 
   bool await_ready() { return static_cast<bool>(awaiter_.await_ready()); }
   template <class Promise>

@@ -101,13 +101,13 @@ template <Naming kHow, class T, class... F>
 void pack_fields_as_map(NamedPacker& out, const F&... field) {
   std::uint32_t names = 0;
   [[maybe_unused]] auto rest = field_names<T>();
-  (each_name<T>(take_field_name(rest), field, [&](std::string_view) { ++names; }), ...);
+  (detail::each_name<T>(detail::take_field_name(rest), field, [&](std::string_view) { ++names; }), ...);
   out.pack_map(names);
   rest = field_names<T>();
   [[maybe_unused]] const auto put = [&](const auto& f) {
-    each_name<T>(take_field_name(rest), f, [&](std::string_view name) {
+    detail::each_name<T>(detail::take_field_name(rest), f, [&](std::string_view name) {
       pack_text(out, name);
-      if constexpr (travels<std::remove_cvref_t<decltype(f)>>()) pack_named<kHow>(out, f);
+      if constexpr (travels<std::remove_cvref_t<decltype(f)>>()) detail::pack_named<kHow>(out, f);
     });
   };
   (put(field), ...);
@@ -118,21 +118,21 @@ void pack_fields_labelled(NamedPacker& out, const F&... field) {
   constexpr auto kCount = static_cast<std::uint32_t>(sizeof...(F));
   out.pack_array(kCount == 0 ? 0 : kCount + 1);
   if constexpr (kCount != 0 && all_travel<F...>()) {
-    (pack_named<Naming::labelled>(out, field), ...);
+    (detail::pack_named<Naming::labelled>(out, field), ...);
     pack_text(out.pack_map(1), kFieldsLabel);
     out.pack_array(kCount);
     auto rest = field_names<T>();
-    for (std::size_t i = 0; i < kCount; ++i) pack_text(out, take_field_name(rest));
+    for (std::size_t i = 0; i < kCount; ++i) detail::pack_text(out, detail::take_field_name(rest));
   }
 }
 
 /// A type of the standard library, in the form that msgpack gives it. The keys of a map get no names.
 template <Naming kHow, class T>
 void pack_container(NamedPacker& out, const T& value) {
-  const auto put = [&](const auto&... element) { (pack_named<kHow>(out, element), ...); };
+  const auto put = [&](const auto&... element) { (detail::pack_named<kHow>(out, element), ...); };
   if constexpr (requires { typename T::mapped_type; }) {
     out.pack_map(static_cast<std::uint32_t>(value.size()));
-    for (const auto& [key, element] : value) pack_named<kHow>(out.pack(key), element);
+    for (const auto& [key, element] : value) detail::pack_named<kHow>(out.pack(key), element);
   } else if constexpr (requires { std::begin(value); }) {
     out.pack_array(static_cast<std::uint32_t>(std::distance(std::begin(value), std::end(value))));
     for (const auto& element : value) put(element);
@@ -154,20 +154,21 @@ template <Naming kHow, class T>
 void pack_named(NamedPacker& out, const T& value) {
   constexpr bool kOfAnswers = kHow == Naming::of_answers;
   if constexpr (HasCodec<T>) {
-    pack_named<kHow>(out, CodecForm<T>::encode(value));
+    detail::pack_named<kHow>(out, CodecForm<T>::encode(value));
   } else if constexpr (kOfAnswers && requires { Form<T>::put_named(out, value); }) {
     Form<T>::put_named(out, value);
   } else if constexpr (!HasFields<T>) {
     if constexpr (contains_fields<T>() && (!kOfAnswers || kNamedInAnswers<T>))
-      pack_container<kHow>(out, value);
+      detail::pack_container<kHow>(out, value);
     else
       out.pack(value);
   } else if constexpr (!kOfAnswers && !ReadByFields<T>) {
     out.pack(value);
   } else if constexpr (kHow == Naming::labelled) {
-    fields_of(value)([&](const auto&... field) { pack_fields_labelled<T>(out, field...); });
+    detail::fields_of(value)([&](const auto&... field) { detail::pack_fields_labelled<T>(out, field...); });
   } else {
-    fields_of(value)([&](const auto&... field) { pack_fields_as_map<kHow, T>(out, field...); });
+    detail::fields_of(value)(
+        [&](const auto&... field) { detail::pack_fields_as_map<kHow, T>(out, field...); });
   }
 }
 
@@ -175,18 +176,18 @@ template <Naming kHow, class T>
 Bytes packed_named(const T& value) {
   Gathering sink;
   NamedPacker out(sink);
-  if constexpr (travels<T>()) pack_named<kHow>(out, value);
+  if constexpr (travels<T>()) detail::pack_named<kHow>(out, value);
   return sink.take();
 }
 
 template <class T>
 Bytes encode_labelled(const T& value) {
-  return packed_named<Naming::labelled>(value);
+  return detail::packed_named<Naming::labelled>(value);
 }
 
 template <class T>
 Bytes encode_named_answer(const T& value) {
-  return packed_named<Naming::of_answers>(value);
+  return detail::packed_named<Naming::of_answers>(value);
 }
 }  // namespace detail
 

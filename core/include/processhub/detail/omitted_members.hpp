@@ -34,7 +34,7 @@ constexpr bool takes_initializers(std::index_sequence<kIndex...>) {
 
 template <class T, std::size_t kFound = 0>
 constexpr std::size_t count_bases() {
-  if constexpr (kFound < 4 && takes_initializers<T, true>(std::make_index_sequence<kFound + 1>()))
+  if constexpr (kFound < 4 && detail::takes_initializers<T, true>(std::make_index_sequence<kFound + 1>()))
     return count_bases<T, kFound + 1>();
   else
     return kFound;
@@ -60,8 +60,9 @@ constexpr bool has_other_members() {
   if constexpr (!std::is_empty_v<T> && !std::is_polymorphic_v<T> && sizeof(T) > kMostPadded)
     return true;
   else if constexpr (kCountable)
-    return takes_initializers<T, false>(std::make_index_sequence<count_bases<T>() + sizeof...(Listed) -
-                                                                 repeated_names(field_names<T>()) + 1>());
+    return detail::takes_initializers<T, false>(
+        std::make_index_sequence<count_bases<T>() + sizeof...(Listed) - repeated_names(field_names<T>()) +
+                                 1>());
   else
     return false;
 }

@@ -33,11 +33,11 @@ void restore_by_key(T& live, T& earlier) {
     bool stays = false;
     if constexpr (requires { typename T::mapped_type; }) {
       const auto was = earlier.find(at->first);
-      stays = was != earlier.end() && encode(was->first) == encode(at->first);
+      stays = was != earlier.end() && processhub::encode(was->first) == processhub::encode(at->first);
       if (stays) detail::restore(at->second, was->second);
     } else {
       const auto was = earlier.find(*at);
-      stays = was != earlier.end() && encode(*was) == encode(*at);
+      stays = was != earlier.end() && processhub::encode(*was) == processhub::encode(*at);
     }
     at = stays ? std::next(at) : live.erase(at);
   }
@@ -62,7 +62,7 @@ void restore_by_position(T& live, T& earlier) {
 
 template <class... T>
 void restore_standard(std::variant<T...>& live, std::variant<T...>& earlier) {
-  if (live.index() != earlier.index()) return restore_by_assignment(live, earlier);
+  if (live.index() != earlier.index()) return detail::restore_by_assignment(live, earlier);
   [&]<std::size_t... kAt>(std::index_sequence<kAt...>) {
     ((live.index() == kAt ? detail::restore(std::get<kAt>(live), std::get<kAt>(earlier)) : void()), ...);
   }
@@ -80,17 +80,17 @@ void restore_standard(T& live, T& earlier) {
   constexpr bool owns_one = requires { live.has_value(), *live; }
   || requires { live.release(), *live; };
   if constexpr (requires { typename T::insert_return_type; })
-    restore_by_key(live, earlier);
+    detail::restore_by_key(live, earlier);
   else if constexpr (has_elements && (is_tuple || requires { live.pop_back(); }))
-    restore_by_position(live, earlier);
+    detail::restore_by_position(live, earlier);
   else if constexpr (is_tuple)
     std::apply(
         [&](auto&... to) { std::apply([&](auto&... from) { (detail::restore(to, from), ...); }, earlier); },
         live);
   else if constexpr (owns_one)
-    live&& earlier ? detail::restore(*live, *earlier) : restore_by_assignment(live, earlier);
+    live&& earlier ? detail::restore(*live, *earlier) : detail::restore_by_assignment(live, earlier);
   else
-    restore_by_assignment(live, earlier);
+    detail::restore_by_assignment(live, earlier);
 }
 
 template <class T>
@@ -99,14 +99,15 @@ void restore(T& live, T& earlier) {
   if constexpr (requires { ph_restore(live, earlier); })
     ph_restore(live, earlier);
   else if constexpr (is_open && HasFields<T>)
-    fields_of(live)(
-        [&](auto&&... to) { fields_of(earlier)([&](auto&&... from) { (detail::restore(to, from), ...); }); });
+    detail::fields_of(live)([&](auto&&... to) {
+      detail::fields_of(earlier)([&](auto&&... from) { (detail::restore(to, from), ...); });
+    });
   else if constexpr (is_open && std::is_array_v<T>)
-    restore_by_position(live, earlier);
+    detail::restore_by_position(live, earlier);
   else if constexpr (is_open && kIsStandard<T>)
-    restore_standard(live, earlier);
+    detail::restore_standard(live, earlier);
   else
-    restore_by_assignment(live, earlier);
+    detail::restore_by_assignment(live, earlier);
 }
 
 }  // namespace processhub::detail

@@ -96,11 +96,11 @@ void report_default(DefaultValues& to, std::size_t at, const F& value) {
     if constexpr (std::is_convertible_v<const F&, std::string_view>)
       to.text(at, value);
     else if constexpr (requires { typename F::clock; })
-      report_default(to, at, value.time_since_epoch().count());
+      detail::report_default(to, at, value.time_since_epoch().count());
     else if constexpr (requires { typename F::period; })
-      report_default(to, at, value.count());
+      detail::report_default(to, at, value.count());
     else if constexpr (requires { value.has_value(), *value; })
-      value.has_value() ? report_default(to, at, *value) : to.empty(at);
+      value.has_value() ? detail::report_default(to, at, *value) : to.empty(at);
     else if constexpr (requires { value.empty(); })
       value.empty() ? to.empty(at) : void();
   }
@@ -110,9 +110,9 @@ template <class T>
 void report_defaults(DefaultValues& to) {
   if constexpr (std::is_default_constructible_v<T>) {
     const auto record = std::make_unique<T>();  // it may be too large for a stack
-    fields_of (*record)([&](const auto&... field) {
+    detail::fields_of (*record)([&](const auto&... field) {
       [[maybe_unused]] std::size_t at = 0;
-      (report_default(to, at++, field), ...);
+      (detail::report_default(to, at++, field), ...);
     });
   }
 }
@@ -160,7 +160,8 @@ struct Shape {
 template <class T>
 Shape with_stored_versions(Shape record) {
   if constexpr (requires { T::ph_bare_value; }) {
-    static_assert(has_field(field_names<T>(), T::ph_bare_value), "ph_bare_value must be the name of a field");
+    static_assert(detail::has_field(field_names<T>(), T::ph_bare_value),
+                  "ph_bare_value must be the name of a field");
     record.bare_value = T::ph_bare_value;
   }
   if constexpr (requires { T::ph_dropped; }) record.dropped = T::ph_dropped;
@@ -210,9 +211,9 @@ Shape shape_of_container() {
     if (is_bytes && is_contiguous) return {.meaning = Shape::Meaning::bytes};
     return is_bytes ? Shape() : Shape{Kind::list, kShapes<Element>};
   } else if constexpr (requires(T & value) { value.valueless_by_exception(); }) {
-    return {Kind::variant, shapes_of(ElementsOf<T>())};
+    return {Kind::variant, detail::shapes_of(ElementsOf<T>())};
   } else if constexpr (requires { std::tuple_size<T>::value; }) {
-    return {Kind::tuple, shapes_of(ElementsOf<T>())};
+    return {Kind::tuple, detail::shapes_of(ElementsOf<T>())};
   } else if constexpr (requires(T & value) { *value; }) {
     return {Kind::optional, kShapes<decltype(*std::declval<T&>())>};
   } else if constexpr (requires { typename T::rep; }) {
@@ -234,12 +235,12 @@ Shape shape_of() {
     else
       return {};
   } else if constexpr (HasFields<T>) {
-    return with_stored_versions<T>({.kind = Kind::record,
-                                    .parts = shapes_of(FieldTypes<T>()),
-                                    .name = raw_type_name<T>(),
-                                    .fields = field_names<T>(),
-                                    .names = kRenames<T>,
-                                    .defaults = &report_defaults<T>});
+    return detail::with_stored_versions<T>({.kind = Kind::record,
+                                            .parts = detail::shapes_of(FieldTypes<T>()),
+                                            .name = raw_type_name<T>(),
+                                            .fields = field_names<T>(),
+                                            .names = kRenames<T>,
+                                            .defaults = &report_defaults<T>});
   } else if constexpr (kIsRemoved<T>) {
     return {Kind::removed};
   } else if constexpr (std::is_same_v<T, bool>) {

@@ -65,18 +65,18 @@ struct TypedState {
     return HasFields<State> && !ReadByFields<State> ? std::nullopt : StateAccess::fit(kShape, stored);
   }
   static State read(std::string_view bytes) {
-    auto state = decode_state<State>(bytes);
+    auto state = processhub::decode_state<State>(bytes);
     if (!state) throw std::invalid_argument(state.error().message);
     return std::move(*state);
   }
 
   static Bytes record(Worker& worker) {
-    return StateAccess::complete(worker, kShape, encode_named(of(worker)), true);
+    return StateAccess::complete(worker, kShape, processhub::encode_named(of(worker)), true);
   }
   static Bytes save(Worker& worker) {
     const UsesTableStorage tables(current_table_storage(), TableForm::complete);
     if (StateAccess::keeps_named_fields(worker) || declares_former_state(kShape())) return record(worker);
-    return StateAccess::complete(worker, kShape, encode(of(worker)), false);
+    return StateAccess::complete(worker, kShape, processhub::encode(of(worker)), false);
   }
   static void load(Worker& worker, std::string_view stored) {
     const auto fitted = fit(stored);
@@ -84,15 +84,16 @@ struct TypedState {
     auto kept = borrows_bytes<State, false>() ? std::make_unique<const Bytes>(stored) : nullptr;
     auto& state = of(worker);
     state = read(kept ? *kept : stored);
-    StateAccess::loaded(worker, kShape, stored,
-                        StateAccess::has_names(kShape, stored) ? encode_named(state) : encode(state),
-                        std::move(kept));
+    StateAccess::loaded(
+        worker, kShape, stored,
+        StateAccess::has_names(kShape, stored) ? processhub::encode_named(state) : processhub::encode(state),
+        std::move(kept));
   }
   static void restore(Worker& worker, std::string_view snapshot) {
     auto earlier = read(snapshot);
     detail::restore(of(worker), earlier);
     if (StateAccess::keeps_named_fields(worker))
-      StateAccess::loaded(worker, kShape, snapshot, encode_named(of(worker)));
+      StateAccess::loaded(worker, kShape, snapshot, processhub::encode_named(of(worker)));
   }
   static void merge(Worker& worker, std::string_view other) {
     const auto fitted = fit(other);
@@ -101,7 +102,7 @@ struct TypedState {
   static Result<void> check(std::string_view stored, UnknownName unknown) try {
     const ReadsState reading(unknown);
     const auto fitted = fit(stored);
-    const auto state = decode<State>(fitted ? *fitted : stored);
+    const auto state = processhub::decode<State>(fitted ? *fitted : stored);
     return state ? Result<void>() : state.error();
   } catch (const std::invalid_argument& refusal) {
     return {ErrorCode::no_such_message, refusal.what()};
