@@ -249,6 +249,19 @@ foreach(program IN ITEMS faulty_node keyed_caller)
   target_compile_options(${program} PRIVATE ${ph_test_speed})
 endforeach()
 
+# The public templates are compiled into the program, so it has AddressSanitizer whatever the library has.
+if(NOT PROCESSHUB_SANITIZE STREQUAL "thread" AND NOT CMAKE_CROSSCOMPILING)
+  file(GLOB ordinary_sources CONFIGURE_DEPENDS programs/ordinary_code/*.cpp)
+  set_source_files_properties(programs/ordinary_code/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  ph_executable(ordinary_code SOURCES ${ordinary_sources} LIBS processhub::processhub doctest::doctest)
+  target_compile_definitions(ordinary_code PRIVATE PROCESSHUB_API_LEVEL=5)
+  target_compile_options(ordinary_code PRIVATE ${ph_test_options} -fsanitize=address)
+  target_link_options(ordinary_code PRIVATE -fsanitize=address)
+  add_test(NAME checks/ordinary_code COMMAND ordinary_code)
+  set_tests_properties(checks/ordinary_code PROPERTIES LABELS checks TIMEOUT 300
+    ENVIRONMENT ASAN_OPTIONS=detect_stack_use_after_return=1)
+endif()
+
 add_library(kit_beside_hub OBJECT programs/kit_beside_hub.cpp)
 target_include_directories(kit_beside_hub PRIVATE "${PROJECT_SOURCE_DIR}")
 target_link_libraries(kit_beside_hub PRIVATE ph_build_options processhub::processhub)

@@ -51,7 +51,7 @@ TEST_CASE_FIXTURE(Shop, "an order without approval releases its item after 48 ho
   REQUIRE(cluster.send("a", "checkout/1", order));
   cluster.run_for(47h);
   CHECK(left() == 0);
-  CHECK(cluster.find("a", "checkout", {.equal = {{"step", "approval"}}})->rows.size() == 1);
+  CHECK(cluster.find("a", "checkout", {.equal = {{"step", "approval"}}}).value().rows.size() == 1);
   cluster.run_for(2h);
   CHECK(cluster.call("a", "checkout/1", order).error().reason == "not_approved");
   CHECK(left() == 1);

@@ -73,7 +73,7 @@ TEST_CASE("all customers move to one node at once") {
   for (const auto& child : shop.cluster.list("a")) {
     if (child.spec.id != "customers") CHECK(shop.cluster.runs_on(child.spec.id) == Items{"b"});
   }
-  CHECK(shop.buy("ada", "milk")->items == Items{"tea", "milk"});
+  CHECK(shop.buy("ada", "milk").value().items == Items{"tea", "milk"});
 }
 
 TEST_CASE("the manager's node is killed on a bad network: its customers elsewhere keep what they have") {

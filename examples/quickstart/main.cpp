@@ -55,7 +55,7 @@ int main(int argc, char** argv) {
                                    {.id = "c2", .type = "counter"}})
                  .get();
   if (!run) return std::fprintf(stderr, "%s\n", run.error().c_str()), 1;  // which child does not run, and why
-  hub->cast("c1", Add{2});
+  hub->cast("c1", Add{2}).value();                                        // throws if the hub is overloaded
   auto sum = hub->call<Total>("c1", SumWith{"c2"}, 2s).get();
   if (!sum) return std::fprintf(stderr, "%s\n", sum.error().c_str()), 1;
   std::printf("%ld\n", long(sum->total));

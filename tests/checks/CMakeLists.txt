@@ -77,7 +77,14 @@ set_tests_properties(checks/structure PROPERTIES PROCESSORS 2 TIMEOUT 180)
 set(include_root "${PROJECT_SOURCE_DIR}/core/include")
 add_test(NAME checks/compile_errors_name_their_cause
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
-set_tests_properties(checks/compile_errors_name_their_cause PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 COST 60)
+add_test(NAME checks/level_5_rejects_unsafe_code
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/level_5.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
+set_tests_properties(checks/compile_errors_name_their_cause checks/level_5_rejects_unsafe_code
+  PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 COST 60)
+
+add_test(NAME checks/clang_finds_no_unqualified_call
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/unqualified_calls.py" "${include_root}")
+set_tests_properties(checks/clang_finds_no_unqualified_call PROPERTIES LABELS checks TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 add_test(NAME checks/clang_destroys_a_task_once
   COMMAND bash -c [[command -v clang++ || exit 77; clang++ -std=c++20 -O2 -DMSGPACK_NO_BOOST "-I$0" "$1" -o "$2" && "$2"]]

@@ -162,6 +162,12 @@ const char* name_of(processhub::Executor executor) {
   return "";
 }
 
+#ifdef HANDLER_OF_ANOTHER_CLASS
+struct Copied : processhub::Worker {
+  static void handlers(processhub::Handlers<Copied>& h) { h.on<&Counter::get>(); }
+};
+#endif
+
 void add_to(processhub::WorkerTypes& types) {
 #ifdef HAS_WORKFLOW
   types.workflow<Trip>("trip");

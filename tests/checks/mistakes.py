@@ -30,6 +30,7 @@ MISTAKES = {
     "RENAMED_TO_NOTHING": "ph_renamed: `is` must be the name of a field",
     "CODEC_IS_HALF": "a Codec<T> needs two public functions",
     "HANDLER_IS_OVERLOADED": "a handler is overloaded: give each handler a name of its own",
+    "HANDLER_OF_ANOTHER_CLASS": "this handler is a member of another class",
     "HANDLER_HAS_TWO_MESSAGES": "a handler is R f(const M&)",
     "HANDLER_ANSWERS_OTHERWISE": "a handler answers with another type than the ph_answer",
     "CALLER_ASKS_OTHERWISE": "call<R> asks for another type than the message's ph_answer",

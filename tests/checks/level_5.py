@@ -1,0 +1,112 @@
+"""level_5.py CXX INCLUDE: what PROCESSHUB_API_LEVEL=5 rejects, and that it is the only level that does.
+
+At that level the compiler's first error or warning about each snippet names the cure. Without the level, all of them
+compile without a warning, as they did with release 0.4.
+"""
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from precompiled import with_precompiled
+
+PRELUDE = """
+namespace ph = processhub;
+struct Names { using ph_answer = std::vector<std::string>; PROCESSHUB_FIELDS() };
+struct News { std::string_view text{}; PROCESSHUB_FIELDS(text) };
+struct Deposit { static constexpr std::string_view ph_name = "deposit"; PROCESSHUB_FIELDS() };
+struct Place { int x = 0; int y = 0; };
+ph::Task<> flush();
+"""
+TWICE = "a field is listed twice"
+NEVER_CALLED = "overrides nothing"
+NEVER_RUNS = "returns a Task, which would never run"
+COPY = "changes a copy"
+DISCARDED = "nodiscard"
+DANGLES = "the pointer would dangle"
+
+
+def in_function(statements):
+    return ("void f([[maybe_unused]] ph::Hub& hub, [[maybe_unused]] ph::Client& client, "
+            f"[[maybe_unused]] ph::WorkerContext& ctx) {{ {statements} }}")
+
+
+def in_worker(members):
+    return f'struct W : ph::Worker {{ {members} }}; void f(ph::WorkerTypes& types) {{ types.add<W>("w"); }}'
+
+
+def update(change):
+    return in_function(f"ph::Table<int, int> table; table.update(1, {change});")
+
+
+SNIPPETS = [
+    (in_function('auto& started = ph::Hub::start({}, {}).value(); (void)started;'), "lvalue reference"),
+    (in_function('for (const auto& row : hub.find("cart").get()->rows) (void)row;'), "write .value().member"),
+    (in_function('[[maybe_unused]] auto news = hub.call<News>("a", Deposit{}).get().value();'), "give the Result a name"),
+    (in_function('[[maybe_unused]] const auto* metric = hub.metrics().find("x");'), DANGLES),
+    (in_function('[[maybe_unused]] const auto* child = hub.start_child({}).get().value().first();'), DANGLES),
+    (in_function('[[maybe_unused]] const auto* child = hub.stop_child("a").get().value().first();'), DANGLES),
+    (in_function('[[maybe_unused]] const ph::Instance* active = hub.lookup("a")->active();'), "optional"),
+    ("ph::Task<> f(ph::WorkerContext& ctx, int page) { auto work = ctx.blocking([&] { return page; }); "
+     "if (page == 0) co_return; (void)co_await work; }", "after an early return"),
+    (in_function('hub.cast("a", Names{});'), DISCARDED),
+    (in_function('client.send("a", Names{});'), DISCARDED),
+    (in_function('hub.call("a", Names{}).get();'), DISCARDED),
+    (in_function("hub.start_child({}).get().value();"), DISCARDED),
+    (in_function("hub.wait_joined({});"), DISCARDED),
+    (in_function("ctx.handle().post([] {});"), DISCARDED),
+    (in_function('ph::on("a", [](const ph::hook::HubShutdown&) {});'), DISCARDED),
+    (in_function('ph::Trace::start().with_state("a=b");'), DISCARDED),
+    (in_function('hub.call("a", Names{}).then([](const auto&) { return flush(); });'), NEVER_RUNS),
+    (in_function('hub.subscribe("a", [](const ph::TopicMessage&) { return flush(); });'), NEVER_RUNS),
+    (in_function('client.subscribe("a", [](const ph::TopicMessage&) { return flush(); });'), NEVER_RUNS),
+    (in_function('hub.on_event("a", [](ph::NodeId, const ph::Bytes&) { return flush(); });'), NEVER_RUNS),
+    (in_function("(void)ctx.blocking([] { return flush(); });"), NEVER_RUNS),
+    (update("[](int n) { return n + 1; }"), COPY),
+    (update("[](auto n) { ++n; }"), COPY),
+    (update("[](const int& n) { return n + 1; }"), COPY),
+    (update("[](int n) mutable noexcept { ++n; }"), COPY),
+    (in_worker("void on_start() {}"), NEVER_CALLED),
+    (in_worker("void on_stop(const ph::StopReason&) {}"), NEVER_CALLED),
+    (in_worker("void on_role() {}"), NEVER_CALLED),
+    (in_worker("bool may_move() { return false; }"), NEVER_CALLED),
+    ("struct Transfer { int from = 0, to = 0; PROCESSHUB_FIELDS(from, from) };", TWICE),
+    ("}\nPROCESSHUB_ADAPT(Place, x, x)\nnamespace {", TWICE),
+    ("struct Refund : Deposit {}; " + in_function('ctx.cast("a", Refund{});'), "inherits ph_name"),
+]
+
+
+def diagnostics(compiler, snippets):
+    source = PRELUDE + "".join(f"namespace snippet_{i} {{\n{text}\n}}\n" for i, text in enumerate(snippets))
+    return subprocess.run([*compiler, "-fsyntax-only", "-xc++", "-"], input=source, capture_output=True, text=True).stderr
+
+
+def first_diagnostic(output):
+    """With its notes, which show the comment of a deleted function."""
+    lines = output.splitlines()
+    starts = [i for i, line in enumerate(lines) if "error: " in line or "warning: " in line]
+    return "\n".join(lines[starts[0]:(starts[1:] or [None])[0]]) if starts else ""
+
+
+def main(work):
+    # Newer compilers warn by themselves of some of these mistakes.
+    plain = [sys.argv[1], "-std=c++20", "-Wall", "-Wextra", "-Wno-overloaded-virtual", "-Wno-dangling",
+             "-Wno-dangling-reference", "-Wno-unknown-warning-option",
+            
+             "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}"]
+    said = diagnostics([*plain, "-include", "processhub/processhub.hpp"], [text for text, _ in SNIPPETS])
+    failures = [f"without the level:\n{said}"] if said else []
+    strict = with_precompiled([*plain, "-DPROCESSHUB_API_LEVEL=5"], work, "processhub/processhub.hpp")
+    with ThreadPoolExecutor(2) as pool:
+        for (text, cure), said in zip(SNIPPETS, pool.map(lambda one: diagnostics(strict, [one[0]]), SNIPPETS)):
+            if cure not in first_diagnostic(said):
+                failures.append(f"expected '{cure}' for: {text}\n{said[:2000]}")
+    for failure in failures:
+        print("FAILED:", failure)
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as folder:
+        sys.exit(main(Path(folder)))
