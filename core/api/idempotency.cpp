@@ -61,8 +61,8 @@ std::uint64_t hash_of_body(std::string_view body) try {
 
 Result<void> check_idempotency_key(std::string_view key) {
   if (!key.empty() && key.size() <= kMaxIdempotencyKey) return {};
-  return {ErrorCode::invalid,
-          key.empty() ? "the idempotency key is empty" : "the idempotency key is longer than 255 bytes"};
+  return {ErrorCode::invalid, std::string("an idempotency key has 1 to 255 bytes, and this one is ") +
+                                  (key.empty() ? "empty" : "longer")};
 }
 
 bool is_well_formed(const KeyName* key, MessageKind kind) {

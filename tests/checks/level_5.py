@@ -53,7 +53,6 @@ SNIPPETS = [
     (in_function('hub.cast("a", Names{});'), DISCARDED),
     (in_function('client.send("a", Names{});'), DISCARDED),
     (in_function('hub.call("a", Names{}).get();'), DISCARDED),
-    (in_function("hub.start_child({}).get().value();"), DISCARDED),
     (in_function("hub.wait_joined({});"), DISCARDED),
     (in_function("ctx.handle().post([] {});"), DISCARDED),
     (in_function('ph::on("a", [](const ph::hook::HubShutdown&) {});'), DISCARDED),

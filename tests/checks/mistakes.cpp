@@ -164,7 +164,10 @@ const char* name_of(processhub::Executor executor) {
 
 #ifdef HANDLER_OF_ANOTHER_CLASS
 struct Copied : processhub::Worker {
-  static void handlers(processhub::Handlers<Copied>& h) { h.on<&Counter::get>(); }
+  struct Other : processhub::Worker {
+    long get(const Get&) { return 0; }
+  };
+  static void handlers(processhub::Handlers<Copied>& h) { h.on<&Other::get>(); }
 };
 #endif
 

@@ -211,7 +211,7 @@ struct ChildStarted {
 enum class CallStatus : std::uint8_t { ok, partial, failed };
 
 /// What became of one start_children call.
-struct PROCESSHUB_NODISCARD StartResult {
+struct StartResult {
   CallStatus status = CallStatus::ok;
   bool rolled_back = false;
   std::vector<ChildStarted> children{};  ///< in the order of the call
@@ -241,7 +241,7 @@ struct ChildStopped {
   std::optional<Error> error{};
 };
 
-struct PROCESSHUB_NODISCARD StopResult {
+struct StopResult {
   CallStatus status = CallStatus::ok;
   std::vector<ChildStopped> children{};  ///< those that were asked for, and what belonged to them
   std::optional<Error> failure{};        ///< as in StartResult

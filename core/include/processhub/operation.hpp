@@ -142,7 +142,7 @@ class [[nodiscard]] WorkerOperation {
         return {ErrorCode::invalid,
                 "a WorkerOperation can be awaited only once, and not after it was moved from"};
       if (outcome_->thrown) std::rethrow_exception(outcome_->thrown);
-      if (!outcome_->result->has_value()) return outcome_->result->error();
+      if (!detail::ResultAccess::has_value(*outcome_->result)) return outcome_->result->error();
       outcome_->is_taken = !std::is_void_v<T> && !std::is_trivially_copyable_v<T>;
       return std::move(*outcome_->result);
     }

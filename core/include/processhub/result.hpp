@@ -142,42 +142,44 @@ class PROCESSHUB_NODISCARD Result {
   Result(ErrorCode code, std::string message)
       : state_(std::in_place_index<1>, Error{code, std::move(message)}) {}
 
-  /// Differs from ok() only for a start or stop in which a child has failed.
-  bool has_value() const { return state_.index() == 0; }
-
 #if PROCESSHUB_DETAIL_LEVEL_5
   template <detail::ConvertsToValue<T> U>
   // NOLINTNEXTLINE(google-explicit-constructor,bugprone-forwarding-reference-overload): `return "ok";`
   Result(U&& value) : state_(std::in_place_index<0>, std::forward<U>(value)) {}
 
-  /// A start or stop is ok only if no child has failed. Otherwise error() names that child, and the value has
-  /// the outcome of each.
+  /// A start or stop is ok only if no child has failed. Otherwise error() names that child.
   bool ok() const& {
-    if constexpr (detail::IsReport<T>) return has_value() && static_cast<bool>(value());
+    if constexpr (detail::IsReport<T>) return has_value() && static_cast<bool>(**this);
     return has_value();
   }
+  /// True if `*` and `->` give the outcome of each child, whether or not all went well.
+  bool has_report() const requires detail::IsReport<T> { return has_value(); }
   explicit operator bool() const& { return ok(); }
 
-  T& value() & { return checked(); }
-  const T& value() const& { return const_cast<Result*>(this)->checked(); }
+  T& value() & {
+    if constexpr (detail::IsReport<T>)
+      if (!ok()) throw_failure(error());
+    return checked();
+  }
+  const T& value() const& { return const_cast<Result*>(this)->value(); }
   T value() && { return detached(std::move(value())); }
   T value() const&& { return detached(value()); }
-  T& operator*() & { return value(); }
-  const T& operator*() const& { return value(); }
-  T operator*() && { return detached(std::move(value())); }
-  T operator*() const&& { return detached(value()); }
-  T* operator->() & { return &value(); }
-  const T* operator->() const& { return &value(); }
-  T* operator->() && requires(!detail::HasOwningMembers<T>) { return &value(); }
+  T& operator*() & { return checked(); }
+  const T& operator*() const& { return const_cast<Result*>(this)->checked(); }
+  T operator*() && { return detached(std::move(**this)); }
+  T operator*() const&& { return detached(**this); }
+  T* operator->() & { return &**this; }
+  const T* operator->() const& { return &**this; }
+  T* operator->() && requires(!detail::HasOwningMembers<T>) { return &**this; }
   [[deprecated("-> on a temporary Result dangles in a loop or a reference: write .value().member")]] T*
       operator->() &&
       requires detail::HasOwningMembers<T> {
-    return &value();
+    return &**this;
   }
 
   std::conditional_t<detail::IsReport<T>, Error, const Error&> error() const& {
     if constexpr (detail::IsReport<T>)
-      if (has_value()) return value().error();
+      if (has_value()) return (*this)->error();
     return failure();
   }
   Error error() const&& { return error(); }
@@ -201,8 +203,9 @@ class PROCESSHUB_NODISCARD Result {
   template <class Maker>
   Result(std::in_place_t, Maker maker) : state_(std::in_place_index<0>, maker) {}
 
+  bool has_value() const { return state_.index() == 0; }
   T& checked() {
-    if (!has_value()) throw_failure();
+    if (!has_value()) throw_failure(*std::get_if<1>(&state_));
     return *std::get_if<0>(&state_);
   }
   const Error& failure() const {
@@ -218,9 +221,8 @@ class PROCESSHUB_NODISCARD Result {
     return std::forward<Value>(value);
   }
   /// Apart, so that checked() is inlined.
-  [[noreturn, gnu::cold]] void throw_failure() const {
-    throw std::logic_error("processhub::Result: value() was called on a failed result: " +
-                           std::get<1>(state_).message);
+  [[noreturn, gnu::cold]] static void throw_failure(const Error& error) {
+    throw std::logic_error("processhub::Result: value() was called on a failed result: " + error.message);
   }
   using Kept = std::conditional_t<detail::kMayBorrow<T>, detail::KeptBytes, detail::NoBytes>;
   std::variant<T, Error> state_;
@@ -238,8 +240,7 @@ class PROCESSHUB_NODISCARD Result<void> {
   Result(Error error) : error_(std::move(error)) {}
   Result(ErrorCode code, std::string message) : error_(Error{code, std::move(message)}) {}
 
-  bool has_value() const { return !error_; }
-  bool ok() const { return has_value(); }
+  bool ok() const { return !error_; }
   explicit operator bool() const { return ok(); }
   /// Throws std::logic_error for an error, as Result<T>::value() does.
   void value() const {

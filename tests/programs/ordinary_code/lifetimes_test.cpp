@@ -62,7 +62,7 @@ TEST_CASE("options keep a key and a node's name that were temporaries") {
   CHECK(hub.call("account/1", Pay{1}, longest).get());
   const ph::CallOptions too_long{.idempotency_key = std::string(1000, 'k')};
   CHECK(hub.call("account/1", Pay{1}, too_long).get().error().message ==
-        "the idempotency key is longer than 255 bytes");
+        "an idempotency key has 1 to 255 bytes, and this one is longer");
 }
 
 struct News {
@@ -153,8 +153,9 @@ TEST_CASE("a start or stop in which a child has failed is not ok") {
 
   const auto some = hub.start_children({{.id = "desk", .type = "desk"}, {.id = "new", .type = "desk"}}).get();
   CHECK_FALSE(some.ok());
+  CHECK_THROWS_AS(some.value(), std::logic_error);
   CHECK(some.error().code == ph::ErrorCode::already_started);
-  REQUIRE(some.has_value());
+  REQUIRE(some.has_report());
   CHECK(some->ids() == std::vector<std::string>{"new"});
   CHECK(hub.stop_child("new").get());
 }

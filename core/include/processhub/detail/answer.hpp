@@ -43,6 +43,13 @@ template <class R, class M>
 using AnswerTo = typename CheckedAnswer<R, std::remove_cvref_t<M>>::Type;
 
 struct ResultAccess {
+  /// Unlike ok(), it does not depend on the API level.
+  template <class T>
+  static bool has_value(const Result<T>& result) {
+    if constexpr (IsReport<T>) return result.has_value();
+    return result.ok();
+  }
+
   /// What make() returns is built in place, which saves a move for each answer.
   template <class Make>
   static auto of(const Make& make) {
