@@ -20,10 +20,11 @@ thread_local Trace present{};
 
 /// SplitMix64 from a seed of the system: unlike others, not secret.
 std::uint64_t random_number() {
-  static constinit thread_local std::uint64_t state = 0;
+  auto& state = trace_generator;
   if (state == 0) {
     // A forked process would draw the same numbers as its parent.
-    [[maybe_unused]] static const int watches_forks = ::pthread_atfork(nullptr, nullptr, [] { state = 0; });
+    [[maybe_unused]] static const int watches_forks =
+        ::pthread_atfork(nullptr, nullptr, [] { trace_generator = 0; });
     std::random_device device;
     state = (std::uint64_t{device()} << 32U) ^ device();
   }

@@ -8,6 +8,11 @@
 
 namespace processhub {
 
+/// The state of this thread's generator of ids and marks; 0: it takes a seed from the system. The simulator
+/// sets it, so that one seed gives one history. Exported, because the test kit has a second copy of this
+/// folder.
+PROCESSHUB_API inline constinit thread_local std::uint64_t trace_generator = 0;
+
 /// A trace that the library needs for itself. It is not sampled.
 Trace internal_trace();
 /// The same request with a new mark, or an internal trace if `trace` is none.

@@ -46,6 +46,21 @@ TEST_CASE("programs: 3,000 seeds keep every rule, part 2 of 4") { play_part(1); 
 TEST_CASE("programs: 3,000 seeds keep every rule, part 3 of 4") { play_part(2); }
 TEST_CASE("programs: 3,000 seeds keep every rule, part 4 of 4") { play_part(3); }
 
+TEST_CASE("programs: one program gives one trace") {
+  const auto trace_of = [](const Program& program) {
+    std::string trace;
+    (void)simulate(program, [&](const std::string& line) { trace += line; });
+    return std::hash<std::string>()(trace);
+  };
+  // Its handler waits long enough for the probes that look for a cycle of calls.
+  const auto probing = Program::parse(
+      "cluster nodes=2\nworker\nworker\nstart awaited\nstart to=1 awaited\n"
+      "call form=task mark=exclusive {\ncall to=1 form=task {\nsleep ms=2000\n}\nawait\n}");
+  CHECK(trace_of(probing.value()) == trace_of(probing.value()));
+  for (std::uint64_t seed = 1; seed <= 20; ++seed)
+    CHECK(trace_of(generate(seed)) == trace_of(generate(seed)));
+}
+
 TEST_CASE("programs: the text form is read back, and a mistake is refused with its line") {
   const auto text = generate(1).str();
   CHECK(Program::parse(text).value().str() == text);

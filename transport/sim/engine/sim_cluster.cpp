@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "core/api/trace_mark.hpp"
 #include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
@@ -33,12 +34,13 @@ SimCluster::SimCluster(ClusterOptions options)
                                },
                                [this](std::string what) { report("I6", std::move(what)); }}) {
   costly_checks_enabled = true;
+  trace_generator = Rng(options_.seed).next() | 1U;
   if (!options_.make_core) options_.make_core = hub_core_factory(options_.strategies);
   if (options_.store) store_ = std::make_shared<SharedStore>(options_.seed * 0x9E3779B97F4A7C15ULL);
   if (options_.lean) pools_ = std::make_shared<protocol::SharedPools>();
 }
 
-SimCluster::~SimCluster() = default;
+SimCluster::~SimCluster() { trace_generator = 0; }
 
 // -- time
 
