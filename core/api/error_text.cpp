@@ -15,6 +15,25 @@ constexpr std::string_view kEndOfReason = ":\x1f ";
 /// Only callers that send idempotency keys get these, so no older version sees them.
 bool is_library_reason(std::string_view reason) { return reason == kKeyReused || reason == kKeyUnsupported; }
 
+constexpr std::string_view kThrew = " threw an exception: ";
+constexpr std::string_view kCouldNotStart = "the worker could not start: ";
+
+/// The text has `before`, one word, and `after`.
+bool has_phrase(std::string_view text, std::string_view before, std::string_view after) {
+  for (auto end = text.find(after); end != std::string_view::npos; end = text.find(after, end + 1)) {
+    const auto begin = text.substr(0, end).rfind(before);
+    if (begin != std::string_view::npos && text.find(' ', begin + before.size()) >= end) return true;
+  }
+  return false;
+}
+
+/// The last three are the words of every release for a crash, and for a child that has crashed too often.
+bool has_mark(std::string_view text) {
+  return text.find(kThrew) != std::string_view::npos || text.find(kCouldNotStart) != std::string_view::npos ||
+         has_phrase(text, ", serial ", std::string(")") + kCrashedBecause) ||
+         has_phrase(text, "child '", "' failed: ") || has_phrase(text, "entity '", "' failed: ");
+}
+
 /// Inverts as_final(). `invalid` for an error that was written for the caller.
 ErrorCode code_before_final(const Error& error) {
   if (error.reason.empty()) return error.code;
@@ -41,15 +60,19 @@ Error error_from_text(ErrorCode code, std::string text, bool answered) {
   return {code, text.substr(end + kEndOfReason.size()), answered, text.substr(0, end)};
 }
 
+std::string exception_text(std::string_view who, std::string_view what) {
+  return std::string(who).append(kThrew).append(what);
+}
+
+Error start_failure(std::string_view why) {
+  return {ErrorCode::start_failed, std::string(kCouldNotStart).append(why)};
+}
+
 bool may_quote_exception(const Error& error) {
   using enum ErrorCode;
   const auto code = code_before_final(error);
-  if (code == invalid) return false;
-  // A failed child answers `stopped` with its last crash, and the error of a retry can quote an earlier
-  // error.
-  const bool quotes_crash = error.message.find("' failed: ") != std::string::npos ||
-                            error.message.find(kCrashedBecause) != std::string::npos;
-  return quotes_crash || code == worker_crashed || code == start_failed || code == system;
+  return has_mark(error.message) || error.reason == kStepFailed || code == worker_crashed ||
+         code == start_failed || code == system;
 }
 
 bool is_passing(const Error& error) {

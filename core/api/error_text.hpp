@@ -16,9 +16,15 @@ std::string error_text(const Error& error);
 /// Only the error of a handler can have a reason.
 Error error_from_text(ErrorCode code, std::string text, bool answered);
 
-/// Its text may quote an exception, and so a password. This also recognizes an error that a handler has
-/// passed on, or that as_final() has converted. Errors carry no flag for this, because they come from older
-/// nodes and from stored journals.
+// The text of an exception may hold a password. So an error introduces it with fixed words, which mark it
+// even after a program has copied it into an error of its own.
+inline constexpr const char* kStepFailed = "step_failed";
+/// "`who` threw an exception: `what`"
+std::string exception_text(std::string_view who, std::string_view what);
+/// `start_failed`, for a cause that a worker may have thrown.
+Error start_failure(std::string_view why);
+/// Its text has such a mark. Older nodes and stored journals lack some marks, so certain codes count too,
+/// also after as_final().
 bool may_quote_exception(const Error& error);
 /// By its code, a retry may succeed. Over HTTP these are the statuses from 500.
 bool is_passing(const Error& error);

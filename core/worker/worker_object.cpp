@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/api/sending.hpp"
 #include "core/api/state/field_review.hpp"
 #include "core/base/mutation.hpp"
@@ -250,7 +251,7 @@ Result<Bytes> WorkerObject::state_to_show() try {
   if (const auto& kept = setup().passivation.state; kept && !durable_) return *kept;
   return {ErrorCode::stopped, "the child has no worker object at the moment"};
 } catch (const std::exception& e) {
-  return {ErrorCode::worker_crashed, std::string("state() has thrown: ") + e.what()};
+  return {ErrorCode::worker_crashed, exception_text("state()", e.what())};
 } catch (...) {
   return {ErrorCode::worker_crashed, "state() has thrown"};
 }

@@ -1,4 +1,5 @@
 #include "core/protocol/hub/child_wiring.hpp"
+#include "core/api/error_text.hpp"
 
 namespace processhub::protocol {
 
@@ -128,7 +129,7 @@ void ChildWiring::on_restless(const LocalChild& child, const std::string& why) {
 
 void ChildWiring::mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool in_start) {
   hub_.ctx.hook(hook::ChildFailed{id, why});
-  hub_.restarts.end(uid, Error{ErrorCode::start_failed, why});
+  hub_.restarts.end(uid, start_failure(why));
   auto* known = hub_.registry.find(uid);
   if (known == nullptr) return;
   auto value = known->value->next(hub_.ctx.self());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "core/api/error_text.hpp"
 #include "core/api/metadata.hpp"
 #include "core/base/text/strings.hpp"
 
@@ -249,7 +250,7 @@ bool Requests::on_start_failed(const Uid& uid, const std::string& why) {
   }
   detach(id, it->second.items[item]);
   registry_sync_.remove_spec(uid, Removal::start_abandoned);
-  it->second.item_done(item, Error{ErrorCode::start_failed, why});
+  it->second.item_done(item, start_failure(why));
   open_.touched.push_back(id);
   return true;
 }

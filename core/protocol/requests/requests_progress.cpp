@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/api/outcomes.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
@@ -57,13 +58,12 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
   };
   if (child.spec && durables_.is_withdrawing(child.uid)) return;
   if (const auto failure = op.start.failures.find(item); failure != op.start.failures.end()) {
-    if (!child.spec || child.value->failed)
-      return op.item_done(item, Error{ErrorCode::start_failed, failure->second});
+    if (!child.spec || child.value->failed) return op.item_done(item, start_failure(failure->second));
     if (!durables_.on() && child.value->version == 0) return;  // another node is withdrawing it
   }
   if (!child.spec) return on_starting_removed(op, item);
   if (followed ? child.value->failed : child.value->quarantined())
-    return op.item_done(item, Error{ErrorCode::start_failed, child.value->why});
+    return op.item_done(item, start_failure(child.value->why));
   if (child.value->failed) return op.start.marked_failed.push_back(child.uid);
   const auto running =
       static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));
@@ -109,8 +109,8 @@ void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
   } else if (entry != nullptr && entry->runs_as_active()) {
     op.item_done(item, std::nullopt);  // a replica that is there already has yet to be the active one
   } else if (child.value->failed) {
-    op.item_done(item,
-                 Error{ErrorCode::start_failed, "'" + op.id_of(item) + "' has failed: " + child.value->why});
+    op.item_done(
+        item, Error{ErrorCode::start_failed, "child '" + op.id_of(item) + "' failed: " + child.value->why});
   } else if (child.value->placement != op.target) {
     op.item_done(item, Error{ErrorCode::moved,
                              "a concurrent change of '" + op.id_of(item) + "' has replaced this move"});

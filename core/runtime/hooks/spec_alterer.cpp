@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/thread_name.hpp"
 
@@ -92,7 +93,7 @@ void SpecAlterer::run(Job& job) {
       if (job.ended) return;
       std::string why;
       if (!apply(handler, spec, why) && rule_.throw_refuses)
-        return job.end({ErrorCode::start_failed, "hook '" + handler.id + "' refuses: " + why});
+        return job.end({ErrorCode::start_failed, exception_text("hook '" + handler.id + "'", why)});
     }
   }
   job.end(std::move(job.specs));

@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "core/api/error_text.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 
@@ -155,7 +156,7 @@ Bytes DurableLife::to_save(const State& state) {
     if (view != nullptr) transactions_->save_view(row);
     return present;
   } catch (const std::exception& e) {
-    note(e.what());
+    note(code == ErrorCode::invalid ? e.what() : exception_text("state() or the view", e.what()));
     throw;
   } catch (...) {
     note("its state cannot be serialized");

@@ -35,4 +35,15 @@ TEST_CASE("error text: the final error of a workflow quotes an exception exactly
   }
 }
 
+TEST_CASE("error text: the text of an exception stays marked in an error of the application") {
+  for (const auto& text : {exception_text("the step 'pay'", "secret"), start_failure("secret").message,
+                           std::string("child 'c' (type till, serial 7) crashed: secret"),
+                           std::string("entity 'a/b' failed: secret")})
+    CHECK(may_quote_exception(Error::of("declined", "sorry, " + text + '!')));
+  CHECK(may_quote_exception(Error::of("step_failed", "as release 0.4 has stored it")));
+  for (const auto* own : {"payment 'p1' failed: no funds", "the child 'Ann Lee' failed: maths",
+                          "the car (red) crashed: call us"})
+    CHECK_FALSE(may_quote_exception(Error::of("declined", own)));
+}
+
 }  // namespace error_text_test
