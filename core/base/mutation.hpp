@@ -84,6 +84,8 @@ enum class Mutation : std::uint8_t {
   keeps_identity_at_gates,  ///< a handler continues with the caller and call id of the code that resumes it
   shadows_stored_entities,  ///< an entity that began without a store goes on beside the stored one
   drops_untaken_signals,    ///< the end of a workflow erases the signals that no step has taken
+  index_keeps_cancel,       ///< reading the index of first_of does not use up a cancel
+  erases_before_repeats,    ///< a workflow is erased although repeats of its input wait
   registry_file_ends_children,  ///< an old child from a registry file displaces the running one
   keeps_stopped_rival,          ///< a node that has missed a stop removes the next child with that id
 };

@@ -218,7 +218,13 @@ std::pair<CellLink::WaitPtr, std::function<void()>> CellLink::prepare_step(std::
 
 // -- the end of the object
 
+std::stop_token CellLink::end_token() {
+  if (!end_source_) end_source_ = std::make_unique<std::stop_source>();
+  return end_source_->get_token();
+}
+
 bool CellLink::end() {
+  if (end_source_) end_source_->request_stop();
   const LockGuard lock(mutex_);
   if (ended()) return false;
   if (end_link()) return true;

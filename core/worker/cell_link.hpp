@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <stop_token>
 
 #include "core/worker/executor.hpp"
 #include "core/worker/mailbox.hpp"
@@ -22,6 +23,8 @@ class CellLink final : public PinningLink {
   // -- turns of the worker
   /// A blocking function for StepQueue. The wait ends when the job has been called and destroyed.
   std::pair<WaitPtr, std::function<void()>> prepare_step(std::function<void()> work);
+  /// It is stopped when the activation ends, although running work may keep the object alive.
+  std::stop_token end_token();
   /// User code.
   static void run(Posted& posted);
   /// Instead of run(), for a function that is dropped.
@@ -44,9 +47,10 @@ class CellLink final : public PinningLink {
   void release_object() override;
 
   std::atomic<bool> closed_for_freeze_{false};
-  std::atomic<std::uint32_t> posts_{0};  ///< that wait
-  WorkerCell* const owner_;              ///< valid in its turns
-  CellPtr cell_ PH_GUARDED_BY(mutex_);   ///< null once the object is gone
+  std::atomic<std::uint32_t> posts_{0};             ///< that wait
+  std::unique_ptr<std::stop_source> end_source_{};  ///< turns of the worker
+  WorkerCell* const owner_;                         ///< valid in its turns
+  CellPtr cell_ PH_GUARDED_BY(mutex_);              ///< null once the object is gone
   std::unique_ptr<Worker> kept_ PH_GUARDED_BY(mutex_){};
 };
 

@@ -4,6 +4,7 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "core/api/system_messages.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::workflow {
 
@@ -48,8 +49,8 @@ void Execution::on_created(std::uint32_t position, detail::StepRequest& request)
 /// A cancel is used up only now, because the function may never await the step that it has ended. Release
 /// 0.3 has not numbered cancels.
 void Execution::on_read(std::uint32_t position) {
-  waits_.on_read(position);
-  const auto& step = journal_.steps.at(position);
+  const auto seen = waits_.on_read(position);
+  const auto& step = journal_.steps.at(mutated(Mutation::index_keeps_cancel) ? position : seen);
   const bool is_cancelled =
       step.error && (step.cancel || (step.is_wait() && step.error->reason == kCancelledReason));
   if (is_cancelled && step.cancel.value_or(0) == journal_.earlier_cancels)
@@ -79,10 +80,11 @@ void Execution::pass_on_cancel(std::uint32_t call) {
 
 void Execution::end_due_steps() {
   if (runs_.obstacle()) return stop(*runs_.obstacle());
-  if (awaits_recreation()) return;  // the replay may have stopped before some open steps
+  const bool is_incomplete = awaits_recreation();  // the replay may have stopped before some open steps
+  if (journal_.is_cancel_pending()) runs_.cancel_all();
+  if (is_incomplete) return;
   if (journal_.is_cancel_pending()) {
     waits_.cancel_all();
-    runs_.cancel_all();
     for (const auto call : cancellable_calls_) pass_on_cancel(call);
   }
   waits_.end_due(WallTime(Duration(cell_.durable()->inbox().taken_until())));

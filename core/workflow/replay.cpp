@@ -140,10 +140,15 @@ void Replay::set_status(std::string_view text) {
 
 // -- the beginning of a step
 
+/// Where the journal reaches, it decides, even if it has different answers for one name. Beyond it, the name
+/// keeps its last answer.
 bool Replay::patched(std::string_view name) {
   const auto next = journal_.steps.find(position_ + 1);
-  if (next != journal_.steps.end() && (next->second.kind != StepKind::patch || next->second.name != name))
-    return false;
+  const bool is_patched = next != journal_.steps.end()
+                              ? next->second.kind == StepKind::patch && next->second.name == name
+                              : !unpatched_.contains(name);
+  if (!is_patched) return unpatched_.emplace(name), false;
+  unpatched_.erase(std::string(name));
   return begin({.kind = StepKind::patch, .name = name}) != 0;
 }
 
@@ -181,8 +186,9 @@ void Replay::record(detail::StepRequest& request) {
     throw std::invalid_argument("the name of a step must be 1 to 255 bytes of UTF-8");
   for (const auto member : request.members)
     if (const auto& step = journal_.steps.at(member); !step.is_wait() && step.kind != StepKind::call)
-      throw std::invalid_argument("it takes only receives, sleeps and calls, and not " +
-                                  describe_step(journal_, member));
+      throw std::invalid_argument(
+          "it takes only receives, sleeps and calls, and not " + describe_step(journal_, member) +
+          "; give a run a timeout, or move it into a workflow of its own and call that");
   const auto is_awaited = [&](const auto& signal) { return signal.handler.name == request.message; };
   if (request.kind == StepKind::receive && std::ranges::none_of(definition_.signal_types, is_awaited))
     return stop({fmt::format("the signal '{}' is not listed in workflow<Class, Signals...>", request.message),

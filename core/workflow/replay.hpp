@@ -5,6 +5,7 @@
 #include <coroutine>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -92,6 +93,7 @@ class Replay : private detail::StepLog {
   std::optional<Result<Bytes>> output_{};
   /// Steps that were destroyed since the function was resumed. They do not count if it then throws.
   std::vector<std::uint32_t> released_{};
+  std::set<std::string, std::less<>> unpatched_{};  ///< the names whose last patched() was false
   CallerInfo signal_caller_{};
   std::string status_text_{};
 };

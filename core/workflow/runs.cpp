@@ -6,6 +6,7 @@
 #include <atomic>
 #include <stop_token>
 
+#include "core/api/error_text.hpp"
 #include "core/worker/cell_link.hpp"
 
 namespace processhub::workflow {
@@ -24,12 +25,11 @@ struct Runs::Attempt {
   const char* ignored = nullptr;  ///< the cause of a stop that it has not obeyed for a while
   TimerId timer = 0;
   std::shared_ptr<void> alone{};
+  /// After the end of the activation, nobody would take its result or watch its timeout.
+  std::optional<std::stop_callback<std::function<void()>>> stops_at_end{};
 };
 
-Runs::~Runs() {
-  cell_.cancel(next_try_alone_);
-  for (const auto& [position, attempt] : attempts_) attempt->stop.request_stop();
-}
+Runs::~Runs() { cell_.cancel(next_try_alone_); }
 
 void Runs::on_stop() {
   for (const auto& [position, attempt] : attempts_)
@@ -127,6 +127,7 @@ void Runs::begin(std::uint32_t position, std::shared_ptr<void> alone) {
 
   const TraceScope scope(recorder_.trace_of(position));
   auto& link = static_cast<runtime::CellLink&>(*cell_.link());
+  attempt->stops_at_end.emplace(link.end_token(), [stop = attempt->stop]() mutable { stop.request_stop(); });
   auto [wait, job] = link.prepare_step([attempt, work = run.work, key = journal_.key_of(position)] {
     if (attempt->began.load() == kNever || attempt->stop.stop_requested()) return;
     try {
@@ -223,11 +224,16 @@ void Runs::on_ended(std::uint32_t position, Attempt& attempt) {
   }
   if (attempt.is_cancelled) return forget(position), recorder_.cancel_step(position);
   if (!has_run) return static_cast<void>(ready_.insert(position));
-  on_failed(position, attempt.stop.stop_requested() ? Error{ErrorCode::timeout, "its timeout has passed"}
-                                                    : Error::of("step_failed", *attempt.thrown));
+  if (attempt.stop.stop_requested()) {
+    const Error timeout{ErrorCode::timeout, "its timeout has passed"};
+    return on_failed(position, timeout.message, timeout);
+  }
+  const auto step = "the step '" + journal_.steps.at(position).name + "'";
+  on_failed(position, *attempt.thrown, Error::of(kStepFailed, exception_text(step, *attempt.thrown)));
 }
 
-void Runs::on_failed(std::uint32_t position, const Error& why) {
+/// `why` is for the operator, and `result` for the function if this was the last attempt.
+void Runs::on_failed(std::uint32_t position, const std::string& why, const Error& result) {
   const auto& rules = cell_.services().durable_limits().inbox;
   const auto failures = journal_.steps.at(position).failures + 1;
   const auto most = open_.at(position).options.attempts;
@@ -236,10 +242,10 @@ void Runs::on_failed(std::uint32_t position, const Error& why) {
       recorder_.now() + (failures < rules.attempts ? rules.pause_after(failures) : Duration(1min));
   journal_.steps.update(position, [&](StepRecord& step) {
     step.failures = failures;
-    step.last_failure = why.message;
+    step.last_failure = why;
     step.due = is_last ? std::nullopt : std::optional(due);
   });
-  if (is_last) return forget(position), recorder_.end_step(position, why);
+  if (is_last) return forget(position), recorder_.end_step(position, result);
   retries_.emplace(due, position);
   if (failures >= rules.attempts) troubled_.insert(position);
 }

@@ -27,7 +27,6 @@ class Runs {
       : journal_(journal), recorder_(recorder), cell_(cell), owner_(std::move(owner)) {}
   Runs(const Runs&) = delete;
   Runs& operator=(const Runs&) = delete;
-  /// Tells the work that is under way to stop: nobody would take its result, or watch its timeout.
   ~Runs();
 
   void add(std::uint32_t position, detail::StepRequest& request);
@@ -71,7 +70,7 @@ class Runs {
   void check_timeout(std::uint32_t position);
   void request_stop(std::uint32_t position, const char* cause);
   void on_ended(std::uint32_t position, Attempt& attempt);
-  void on_failed(std::uint32_t position, const Error& why);
+  void on_failed(std::uint32_t position, const std::string& why, const Error& result);
   void forget(std::uint32_t position);
 
   Journal& journal_;

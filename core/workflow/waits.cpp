@@ -39,9 +39,10 @@ void Waits::on_created(std::uint32_t position, std::span<const std::uint32_t> me
 void Waits::on_awaited(std::uint32_t position) { watch(position); }
 
 /// A function may act on the index of the winner alone, so that reads its signal too.
-void Waits::on_read(std::uint32_t position) {
-  const auto race = winners_.extract(position);
-  unread_.erase(race ? race.mapped() : position);
+std::uint32_t Waits::on_read(std::uint32_t position) {
+  if (const auto race = winners_.extract(position)) position = race.mapped();
+  unread_.erase(position);
+  return position;
 }
 
 void Waits::on_released(std::uint32_t position) {
@@ -98,7 +99,7 @@ bool Waits::is_contested(std::uint32_t position) const {
 std::optional<Waits::Ending> Waits::ending_of(std::uint32_t member) const {
   const auto& step = journal_.steps.at(member);
   if (step.arrival) return Ending{step.arrival->at, step.arrival->signal};
-  if (step.ended && step.is_wait() && step.cancel) return Ending{WallTime::max()};  // all at once
+  if (step.ended && step.is_wait() && step.cancel) return Ending{.is_cancelled = true};
   if (step.ended) return Ending{std::min(*step.ended, step.due.value_or(WallTime::max()))};
   if (const auto signal = step.kind == StepKind::receive ? signal_for(step) : std::nullopt)
     return Ending{(*signal)->second.arrived, (*signal)->first.second};
@@ -108,8 +109,10 @@ std::optional<Waits::Ending> Waits::ending_of(std::uint32_t member) const {
 
 void Waits::decide(std::uint32_t race, WallTime inbox_taken_until) {
   const auto members = races_.at(race);
-  // The times of two signals may come from different clocks.
+  // The times of two signals may come from different clocks. A cancel ends all waits at once, after
+  // whatever else has arrived, and before the deadline of a wait that has begun since.
   const auto is_earlier = [](const Ending& a, const Ending& b) {
+    if (a.is_cancelled || b.is_cancelled) return a.is_cancelled ? b.needs_deadline : !a.needs_deadline;
     return a.signal != 0 && b.signal != 0 ? a.signal < b.signal : a.at < b.at;
   };
   std::optional<Ending> first;

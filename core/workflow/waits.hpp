@@ -24,7 +24,8 @@ class Waits {
   // -- what the function does with a step of any kind
   void on_created(std::uint32_t position, std::span<const std::uint32_t> members);
   void on_awaited(std::uint32_t position);
-  void on_read(std::uint32_t position);
+  /// Returns the step whose end the function has seen: of a first_of, its winner.
+  std::uint32_t on_read(std::uint32_t position);
   void on_released(std::uint32_t position);
   void on_function_ended();
 
@@ -39,6 +40,7 @@ class Waits {
     WallTime at{};
     std::uint64_t signal = 0;
     bool needs_deadline = false;
+    bool is_cancelled = false;
   };
 
   void watch(std::uint32_t position);

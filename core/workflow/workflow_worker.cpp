@@ -48,10 +48,9 @@ void WorkflowWorker::advance() {
   const bool runs = journal_.status == WorkflowStatus::running;
   if (runs) execute();
   await_inbox();
-  const bool is_kept_only = journal_.has_ended() || journal_.status == WorkflowStatus::pending;
   if (const auto* run = cell().durable()->present_run(); run != nullptr && run->misfit)
     return set_reminders();
-  if (callers_.empty() && (is_empty() || (is_kept_only && *next_wake() <= now))) return erase();
+  if (callers_.empty() && (is_empty() || may_erase())) return erase();
   set_reminders();
   if (runs && journal_.has_ended() && cell().durable()->is_inbox_idle() && cell().turn().messages() == 0)
     return cell().durable()->release_with_last_save(), ctx().finish();
@@ -101,6 +100,8 @@ void WorkflowWorker::show_block(Obstacle obstacle) {
 
 std::optional<WallTime> WorkflowWorker::awaited_inbox() const {
   if (journal_.status == WorkflowStatus::pending && !callers_.empty()) return result_asked_at_;
+  if (const auto end = end_of_keep(); end && *end <= recorder_->now() && !is_empty())
+    return *end > inbox_taken_until() ? end : std::nullopt;
   if (!execution_ || execution_->obstacle() || execution_->awaits_recreation()) return std::nullopt;
   const auto deadline = execution_->next_deadline();
   return deadline && *deadline <= recorder_->now() ? deadline : execution_->runs().awaited_inbox();
@@ -112,26 +113,55 @@ void WorkflowWorker::await_inbox() {
   if (!time) return;
   auto& inbox = cell().durable()->inbox();
   const auto until = static_cast<std::uint64_t>(time->time_since_epoch().count());
-  if (journal_.status == WorkflowStatus::pending && inbox.taken_until() >= until)
+  if (journal_.status == WorkflowStatus::pending && *time <= inbox_taken_until())
     return answer_waiters(not_started(ctx().id()));
   inbox.await(until, [this] { cell().after(0ms, [this] { advance(); }); });
 }
 
+// -- the end of keep
+
+/// None while it runs.
+std::optional<WallTime> WorkflowWorker::end_of_keep() const {
+  const auto keep = in_range(definition_->options.keep);
+  if (journal_.status == WorkflowStatus::pending) return journal_.ended + std::max<Duration>(keep, 1h);
+  return journal_.has_ended() ? std::optional(journal_.ended + keep) : std::nullopt;
+}
+
+/// An input that was stored while the workflow was kept is a repeat, however late it is handled. And signals
+/// and a cancel are kept for an input that is not due yet, for which this asks the store.
+bool WorkflowWorker::may_erase() {
+  const auto end = end_of_keep();
+  if (!end || *end > recorder_->now()) return false;
+  if (*end > inbox_taken_until() && !mutated(Mutation::erases_before_repeats)) return false;
+  if (journal_.has_ended() || nothing_waited_at_ == end) return true;
+  cell().durable()->inbox().look_for_any([this, end](bool has_any) {
+    const auto go_on = [this, end, has_any] {
+      if (end_of_keep() == end && journal_.status == WorkflowStatus::pending)
+        has_any ? void(journal_.ended = recorder_->now()) : void(nothing_waited_at_ = end);
+      advance();
+    };
+    cell().after(0ms, go_on);
+  });
+  return false;
+}
+
 void WorkflowWorker::erase() {
+  const bool was_empty = is_empty();
   recorder_->give_up_signals();
   if (journal_.status == WorkflowStatus::pending && journal_.is_cancel_pending())
     recorder_->give_up(kCancelWorkflow, encode(CancelWorkflow()), {}, 0);
   ctx().stop_self();
   cell().durable()->keep_delayed_messages();
+  if (was_empty) cell().durable()->report_no_erasure();
 }
 
 // -- reminders
 
 std::optional<WallTime> WorkflowWorker::next_wake() const {
   if (journal_.status == WorkflowStatus::blocked) return journal_.block->retry_at;
-  if (journal_.status == WorkflowStatus::pending)
-    return journal_.ended + std::max<Duration>(in_range(definition_->options.keep), 1h);
-  if (journal_.has_ended()) return journal_.ended + in_range(definition_->options.keep);
+  // After that time it waits for the store, and only this activation knows it.
+  if (const auto end = end_of_keep())
+    return *end > recorder_->now() ? *end : recorder_->now() + kRunFoundAfter;
   if (execution_->obstacle()) return std::nullopt;  // a run is under way
   if (execution_->awaits_recreation()) return recorder_->now() + 500ms;
   const auto deadline = awaited_inbox() ? std::nullopt : execution_->next_deadline();

@@ -61,6 +61,9 @@ class WorkflowWorker final : public Worker {
   /// The time until which the inbox has to be taken before something can end.
   std::optional<WallTime> awaited_inbox() const;
   void await_inbox();
+  WallTime inbox_taken_until() const { return WallTime(Duration(cell().durable()->inbox().taken_until())); }
+  std::optional<WallTime> end_of_keep() const;
+  bool may_erase();
   void erase();
   std::optional<WallTime> next_wake() const;
   void set_reminders();
@@ -71,7 +74,9 @@ class WorkflowWorker final : public Worker {
   std::optional<Execution> execution_{};  ///< it stays while an attempt is under way
   std::vector<Caller> callers_{};
   WallTime result_asked_at_{};  ///< last, while it was pending
-  bool is_retried_ = false;     ///< by an operator
+  std::optional<WallTime>
+      nothing_waited_at_{};  ///< the end of keep after which the store had no message for it
+  bool is_retried_ = false;  ///< by an operator
 };
 
 Error not_started(const std::string& id);

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from precompiled import with_precompiled
 
+HEADERS = ["processhub/processhub.hpp", "processhub/workflow.hpp"]
 PRELUDE = """
 namespace ph = processhub;
 struct Names { using ph_answer = std::vector<std::string>; PROCESSHUB_FIELDS() };
@@ -62,6 +63,8 @@ SNIPPETS = [
     (in_function('client.subscribe("a", [](const ph::TopicMessage&) { return flush(); });'), NEVER_RUNS),
     (in_function('hub.on_event("a", [](ph::NodeId, const ph::Bytes&) { return flush(); });'), NEVER_RUNS),
     (in_function("(void)ctx.blocking([] { return flush(); });"), NEVER_RUNS),
+    ('ph::Flow<> f(ph::Steps& steps) { const auto work = steps.run("work", [] {}); '
+     'const auto limit = steps.sleep("limit", {}); co_await steps.first_of("race", work, limit); }', "takes no run"),
     (update("[](int n) { return n + 1; }"), COPY),
     (update("[](auto n) { ++n; }"), COPY),
     (update("[](const int& n) { return n + 1; }"), COPY),
@@ -94,9 +97,9 @@ def main(work):
              "-Wno-dangling-reference", "-Wno-unknown-warning-option",
             
              "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}"]
-    said = diagnostics([*plain, "-include", "processhub/processhub.hpp"], [text for text, _ in SNIPPETS])
+    said = diagnostics([*plain, "-include", HEADERS[0], "-include", HEADERS[1]], [text for text, _ in SNIPPETS])
     failures = [f"without the level:\n{said}"] if said else []
-    strict = with_precompiled([*plain, "-DPROCESSHUB_API_LEVEL=5"], work, "processhub/processhub.hpp")
+    strict = with_precompiled([*plain, "-DPROCESSHUB_API_LEVEL=5"], work, *HEADERS)
     with ThreadPoolExecutor(2) as pool:
         for (text, cure), said in zip(SNIPPETS, pool.map(lambda one: diagnostics(strict, [one[0]]), SNIPPETS)):
             if cure not in first_diagnostic(said):

@@ -80,6 +80,12 @@ class Step {
 
 namespace detail {
 
+/// With PROCESSHUB_API_LEVEL=5, a run has this type, so that first_of() can reject it.
+template <class T>
+struct RunStep : Step<T> {
+  explicit RunStep(Step<T> begun) : Step<T>(std::move(begun)) {}
+};
+
 /// A run whose work is an unnamed lambda that captures by reference. The work starts only when the flow
 /// suspends, so this step must not leave the scope of those variables.
 template <class T>
@@ -99,6 +105,13 @@ struct BorrowingStep {
   Step<T> step;
 };
 
+template <class S>
+inline constexpr bool kIsRun = false;
+template <class T>
+inline constexpr bool kIsRun<RunStep<T>> = true;
+template <class T>
+inline constexpr bool kIsRun<BorrowingStep<T>> = true;
+
 struct FlowPromiseBase {
   struct Final {
     bool await_ready() const noexcept { return false; }
@@ -115,6 +128,10 @@ struct FlowPromiseBase {
   template <class T>
   static StepAwait<T> await_transform(const Step<T>& step) {
     return {step.log_, step.position_};
+  }
+  template <class T>
+  static StepAwait<T> await_transform(const RunStep<T>& run) {
+    return await_transform(static_cast<const Step<T>&>(run));
   }
   template <class T>
   static StepAwait<T> await_transform(const BorrowingStep<T>& borrowing) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <ranges>
@@ -139,7 +140,8 @@ class Steps {
   CallerInfo signal_caller() const { return log_.signal_caller(); }
   /// Shows up to 255 bytes as `status_text` in the view. It is no step, so it may be added anywhere.
   void set_status(std::string_view text) { log_.set_status(text); }
-  /// For a change of the steps at this place. False: this workflow had passed it before the change.
+  /// For a change of the steps at this place. False: this workflow had passed it, or an earlier place with
+  /// this name, before the change.
   bool patched(std::string_view name) { return log_.patched(name); }
 
   /// Runs `work()`, `work(key)` or `work(key, stop_token)` on the pool for blocking work: at least once,
@@ -148,7 +150,8 @@ class Steps {
   /// flow continues only when no `run` is open. So `work` may capture by reference the locals that stay alive
   /// and unchanged until then.
   template <class Work>
-  [[nodiscard]] auto run(std::string_view name, Work&& work, StepOptions options = {}) {
+  [[nodiscard]] auto run(std::string_view name, Work&& work,
+                         StepOptions options = {}) PROCESSHUB_DETAIL_MUTABLE {
     static_assert(detail::kMayBeAwaitedUnnamed<Work>,
                   "g++ 12 destroys the captures of a lambda inside co_await twice: give the lambda a name, "
                   "`const auto pay = [card] {...}; co_await steps.run(name, pay)`");
@@ -161,6 +164,8 @@ class Steps {
                                  });
     if constexpr (detail::kCapturesReferences<Work>)
       return detail::BorrowingStep<Yielded>(std::move(step));
+    else if constexpr (PROCESSHUB_DETAIL_LEVEL_5)
+      return detail::RunStep<Yielded>(std::move(step));
     else
       return step;
   }
@@ -223,6 +228,10 @@ class Steps {
   [[nodiscard]] Step<std::size_t> first_of(std::string_view name, Held&&... held) {
     static_assert(sizeof...(Held) > 0 && (std::is_lvalue_reference_v<Held> && ...),
                   "steps.first_of() takes steps that are held in variables");
+    static_assert(
+        !(detail::kIsRun<std::remove_cvref_t<Held>> || ...),
+        "steps.first_of() takes no run, because the function continues only when each run has ended: "
+        "give the run a timeout, or move it into a workflow of its own and call that");
     if (((held.log_ == nullptr) || ...)) throw std::logic_error("a Step is used after it was moved from");
     const std::array<std::uint32_t, sizeof...(Held)> members{held.position_...};
     return {log_, {.kind = Kind::first_of, .name = name, .members = members}};
@@ -283,6 +292,11 @@ Flow<std::vector<T>> when_all(std::vector<Step<T>> steps) {
   results.reserve(steps.size());
   for (const auto& step : steps) results.push_back(co_await step);
   co_return std::move(results);
+}
+template <class T>
+Flow<std::vector<T>> when_all(std::vector<detail::RunStep<T>> runs) {
+  return processhub::when_all(
+      std::vector<Step<T>>(std::move_iterator(runs.begin()), std::move_iterator(runs.end())));
 }
 
 namespace detail {

@@ -147,13 +147,14 @@ void StorePoll::on(const store::EraseEnded&, const store::EraseEnded::Answer& an
   for (const auto& id : answer.others) calls_.ring(id);
 }
 
-/// The last reminder of a workflow only erases it, which needs no activation.
+/// An active entity has a timer for its reminders, and a doorbell would only make it read its inbox. The last
+/// reminder of a workflow only erases it, which needs no activation.
 void StorePoll::on(const store::FindDue&, const store::FindDue::Answer& answer) {
   std::map<Duration, std::vector<std::string>> by_keep;
   for (const auto& id : answer.ids) {
+    if (registry_.winner(id) != nullptr) continue;
     const auto type = ctx_.identity.workflow_keeps.find(entity_type_in(id));
-    if (type == ctx_.identity.workflow_keeps.end() || durables_.format() < 3 ||
-        registry_.winner(id) != nullptr)
+    if (type == ctx_.identity.workflow_keeps.end() || durables_.format() < 3)
       calls_.ring(id);
     else
       by_keep[type->second].push_back(id);

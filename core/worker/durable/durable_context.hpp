@@ -73,6 +73,8 @@ class DurableContext : public DurableLife {
   }
   /// After stop_self(): the delayed messages are for the next entity.
   void keep_delayed_messages() { transactions().keep_delayed_messages(); }
+  /// After stop_self(): its state had no data, so the log must not claim a loss.
+  void report_no_erasure() { reports_erasure_ = false; }
 
   // -- handlers; see HandlerRuns
   HandlerRun* present_run() const { return handlers.present(); }

@@ -206,7 +206,8 @@ class DurableLife {
   const StartReason start_reason_;
   DurablePhase phase_ = DurablePhase::claiming;
   bool ended_child_ = false;
-  bool had_stored_state_ = false;              ///< when it ended the child
+  bool had_stored_state_ = false;  ///< when it ended the child
+  bool reports_erasure_ = true;
   bool is_undone_ = false;                     ///< its crash is only a failed attempt of a message
   bool releases_at_end_ = false;               ///< its last save frees the entity's row
   bool records_effects_ = false;               ///< see store::Changes::has_effects

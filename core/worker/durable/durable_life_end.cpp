@@ -9,7 +9,7 @@
 namespace processhub::runtime {
 
 void DurableLife::end_child() {
-  had_stored_state_ = recovered() || saves.has_saved();
+  had_stored_state_ = reports_erasure_ && (recovered() || saves.has_saved());
   ended_child_ = true;
   saves.change();
 }

@@ -99,6 +99,16 @@ void Inbox::await(std::uint64_t time, std::function<void()> then) {
   is_stale_ = is_stale_ || !is_reading_;
 }
 
+void Inbox::look_for_any(std::function<void(bool)> then) {
+  if (std::exchange(is_looking_, true)) return;
+  saves_.ask(store::ListMessages{.after_receiver = saves_.claim.id, .most = 1},
+             [this, then = std::move(then)](const store::ListMessages::Answer& answer) {
+               is_looking_ = false;
+               if (answer.outcome == store::Outcome::done)
+                 then(!answer.messages.empty() && answer.messages.front().receiver == saves_.claim.id);
+             });
+}
+
 /// A page says nothing about what was stored after it was asked for.
 void Inbox::note_progress() {
   if (!page_.empty())

@@ -49,6 +49,9 @@ class Inbox {
   std::uint64_t first_read_at() const { return first_read_at_; }
   /// Calls `then` once when that has reached `time`, which has passed. It replaces an earlier request.
   void await(std::uint64_t time, std::function<void()> then);
+  /// Asks the store whether it has a message for this receiver, also one that is not due yet. It is ignored
+  /// while an earlier question is open.
+  void look_for_any(std::function<void(bool has_any)> then);
   /// False: it needs none, or cannot have one now. Otherwise read_page() must follow.
   bool begin_read();
   void read_page();
@@ -123,6 +126,7 @@ class Inbox {
   bool was_edited_ = false;
   bool is_reading_ = false;
   bool is_postponing_ = false;
+  bool is_looking_ = false;
   bool suspects_first_ = false;
   bool one_by_one_ = false;
 };

@@ -94,7 +94,7 @@ TEST_CASE("workflow runs: after its attempts a step yields an error, so the func
     const auto paid = co_await steps.run("pay", pay, {.attempts = 3});
     co_return paid.error().reason + ": " + paid.error().message;
   });
-  CHECK((flows.result() == "step_failed: 503" && attempts == 3));
+  CHECK((flows.result() == "step_failed: the step 'pay' threw an exception: 503" && attempts == 3));
 }
 
 TEST_CASE("workflow runs: a cancel ends a cancellable one that waits, and undo steps still run") {
