@@ -14,6 +14,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "core/base/containers.hpp"
 #include "core/base/counted.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
@@ -187,6 +188,8 @@ struct ListCodec {
 };
 template <class T>
 struct Codec<std::vector<T>> : ListCodec<std::vector<T>> {};
+template <class T, std::size_t N>
+struct Codec<SmallVector<T, N>> : ListCodec<SmallVector<T, N>> {};
 template <class A, class B>
 struct Codec<std::map<A, B>> {
   static void put(Writer& w, const std::map<A, B>& v) {

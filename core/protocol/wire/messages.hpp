@@ -471,8 +471,6 @@ std::optional<M> decode_front(std::string_view body) {
 std::optional<Message> decode_message(std::uint16_t kind, std::string_view body, Bytes* owner = nullptr);
 
 namespace detail {
-template <class T, std::size_t N>
-struct Codec<SmallVector<T, N>> : ListCodec<SmallVector<T, N>> {};
 template <class T>
 struct Codec<std::shared_ptr<const T>> {
   static void put(Writer& w, const std::shared_ptr<const T>& v) { Codec<T>::put(w, *v); }
