@@ -110,7 +110,7 @@ Future<void> Hub::restart_child(std::string id) {
   return impl_->ask(request::Restart{std::move(id)});
 }
 
-std::optional<ChildInfo> Hub::lookup(std::string_view id) const {
+std::optional<ChildInfo> Hub::find_child(std::string_view id) const {
   return runtime::checked(impl_).node().registry().lookup(id);
 }
 std::optional<WorkerRef> Hub::active_of(std::string_view id) const {

@@ -15,12 +15,20 @@ detail::WorkerLink* detail::current_worker_link() {
   return runtime::running_code.turn != nullptr ? runtime::running_code.turn->link().get() : nullptr;
 }
 
-void detail::spawn_in_turn(Task<> task) {
-  auto* turn = static_cast<runtime::WorkerObject*>(runtime::running_code.turn);
-  if (runtime::hosted_turn == nullptr && turn == nullptr)
-    throw std::logic_error("processhub: a callback can return a Task only inside a worker");
-  TaskAccess::spawn(runtime::hosted_turn != nullptr ? runtime::hosted_turn->worker() : turn->worker(),
-                    std::move(task));
+namespace {
+
+Worker& worker_in_turn() {
+  if (runtime::hosted_turn != nullptr) return runtime::hosted_turn->worker();
+  if (auto* turn = runtime::running_code.turn) return static_cast<runtime::WorkerObject*>(turn)->worker();
+  throw std::logic_error("processhub: a callback can return a Task only inside a worker");
+}
+
+}  // namespace
+
+void detail::spawn_in_turn(Task<> task) { TaskAccess::spawn(worker_in_turn(), std::move(task)); }
+
+void detail::report_in_turn(const Error& error) {
+  report_unheard(TaskAccess::context_of(worker_in_turn()), error);
 }
 
 std::uint64_t detail::current_handler() noexcept { return runtime::running_code.handler; }

@@ -41,7 +41,7 @@ TEST_CASE("a customer is there from his first purchase on, and keeps his basket"
   const auto basket = shop.buy("ada", "milk", "b");
   REQUIRE(basket);
   CHECK(basket->items == Items{"tea", "milk"});
-  CHECK(shop.cluster.lookup("c", "customer/ada")->spec.parent == "customers");
+  CHECK(shop.cluster.lookup("c", "customer/ada").value().spec.parent == "customers");
 }
 
 TEST_CASE("two first purchases at once find one customer") {

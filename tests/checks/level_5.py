@@ -1,7 +1,7 @@
 """level_5.py CXX INCLUDE: what PROCESSHUB_API_LEVEL=5 rejects, and that it is the only level that does.
 
-At that level the compiler's first error or warning about each snippet names the cure. Without the level, all of them
-compile without a warning, as they did with release 0.4.
+At that level the compiler's first error or warning about each snippet names the cure. Without the level,
+all of them compile without a warning, as they did with release 0.4.
 """
 import subprocess
 import sys
@@ -44,11 +44,22 @@ def update(change):
 SNIPPETS = [
     (in_function('auto& started = ph::Hub::start({}, {}).value(); (void)started;'), "lvalue reference"),
     (in_function('for (const auto& row : hub.find("cart").get()->rows) (void)row;'), "write .value().member"),
-    (in_function('[[maybe_unused]] auto news = hub.call<News>("a", Deposit{}).get().value();'), "give the Result a name"),
+    (in_function('[[maybe_unused]] auto news = hub.call<News>("a", Deposit{}).get().value();'),
+     "give the Result a name"),
     (in_function('[[maybe_unused]] const auto* metric = hub.metrics().find("x");'), DANGLES),
     (in_function('[[maybe_unused]] const auto* child = hub.start_child({}).get().value().first();'), DANGLES),
     (in_function('[[maybe_unused]] const auto* child = hub.stop_child("a").get().value().first();'), DANGLES),
-    (in_function('[[maybe_unused]] const ph::Instance* active = hub.lookup("a")->active();'), "optional"),
+    (in_function('[[maybe_unused]] const ph::Instance* active = hub.lookup("a")->active();'),
+     "write .value().member"),
+    (in_function('[[maybe_unused]] const auto* active = hub.lookup("a").value().active();'), DANGLES),
+    (in_function('[[maybe_unused]] auto text = hub.call<News>("a", Deposit{}).get()->text;'),
+     "give the Result a name"),
+    (in_function('(void)hub.cast("a", Names{}, ph::To::node(std::to_string(1)));'), "the name would dangle"),
+    (in_function("int page = 0; const ph::WorkerOperation<int> work = ctx.blocking([&] { return page; });"),
+     "after an early return"),
+    (in_function('ph::HookFunctions().add("a", [](const auto&, const auto&) { return flush(); });'),
+     NEVER_RUNS),
+    (update("[](long n) { return n + 1; }"), COPY),
     ("ph::Task<> f(ph::WorkerContext& ctx, int page) { auto work = ctx.blocking([&] { return page; }); "
      "if (page == 0) co_return; (void)co_await work; }", "after an early return"),
     (in_function('hub.cast("a", Names{});'), DISCARDED),
@@ -64,7 +75,8 @@ SNIPPETS = [
     (in_function('hub.on_event("a", [](ph::NodeId, const ph::Bytes&) { return flush(); });'), NEVER_RUNS),
     (in_function("(void)ctx.blocking([] { return flush(); });"), NEVER_RUNS),
     ('ph::Flow<> f(ph::Steps& steps) { const auto work = steps.run("work", [] {}); '
-     'const auto limit = steps.sleep("limit", {}); co_await steps.first_of("race", work, limit); }', "takes no run"),
+     'const auto limit = steps.sleep("limit", {}); co_await steps.first_of("race", work, limit); }',
+     "takes no run"),
     (update("[](int n) { return n + 1; }"), COPY),
     (update("[](auto n) { ++n; }"), COPY),
     (update("[](const int& n) { return n + 1; }"), COPY),
@@ -81,7 +93,8 @@ SNIPPETS = [
 
 def diagnostics(compiler, snippets):
     source = PRELUDE + "".join(f"namespace snippet_{i} {{\n{text}\n}}\n" for i, text in enumerate(snippets))
-    return subprocess.run([*compiler, "-fsyntax-only", "-xc++", "-"], input=source, capture_output=True, text=True).stderr
+    command = [*compiler, "-fsyntax-only", "-xc++", "-"]
+    return subprocess.run(command, input=source, capture_output=True, text=True).stderr
 
 
 def first_diagnostic(output):
@@ -94,14 +107,15 @@ def first_diagnostic(output):
 def main(work):
     # Newer compilers warn by themselves of some of these mistakes.
     plain = [sys.argv[1], "-std=c++20", "-Wall", "-Wextra", "-Wno-overloaded-virtual", "-Wno-dangling",
-             "-Wno-dangling-reference", "-Wno-unknown-warning-option",
-            
-             "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}"]
-    said = diagnostics([*plain, "-include", HEADERS[0], "-include", HEADERS[1]], [text for text, _ in SNIPPETS])
+             "-Wno-dangling-reference", "-Wno-unknown-warning-option", "-DMSGPACK_NO_BOOST",
+             f"-I{sys.argv[2]}"]
+    includes = ["-include", HEADERS[0], "-include", HEADERS[1]]
+    said = diagnostics([*plain, *includes], [text for text, _ in SNIPPETS])
     failures = [f"without the level:\n{said}"] if said else []
     strict = with_precompiled([*plain, "-DPROCESSHUB_API_LEVEL=5"], work, *HEADERS)
     with ThreadPoolExecutor(2) as pool:
-        for (text, cure), said in zip(SNIPPETS, pool.map(lambda one: diagnostics(strict, [one[0]]), SNIPPETS)):
+        outputs = pool.map(lambda one: diagnostics(strict, [one[0]]), SNIPPETS)
+        for (text, cure), said in zip(SNIPPETS, outputs):
             if cure not in first_diagnostic(said):
                 failures.append(f"expected '{cure}' for: {text}\n{said[:2000]}")
     for failure in failures:

@@ -1,7 +1,7 @@
 """unqualified_calls.py INCLUDE: no template in the public headers calls a function by an unqualified name.
 
-Such a call also looks in the namespaces of its arguments, where a program's own `encode` could take its place.
-clang's syntax tree marks these calls with ADL.
+Such a call also looks in the namespaces of its arguments, where a program's own `encode` could take
+its place. clang's syntax tree marks these calls with ADL.
 """
 import re
 import shutil
@@ -23,8 +23,9 @@ def main():
     source = "".join(f"#include <{header.relative_to(root)}>\n" for header in sorted(root.rglob("*.hpp")))
     tree = subprocess.run(
         ["clang++", "-std=c++20", "-fsyntax-only", "-fno-color-diagnostics", "-DMSGPACK_NO_BOOST",
-         "-DPROCESSHUB_API_LEVEL=5", f"-I{root}", "-Xclang", "-ast-dump", "-Xclang", "-ast-dump-filter=processhub",
-         "-xc++", "-"], input=source + CONTROL, stdout=subprocess.PIPE, text=True, check=True).stdout
+         "-DPROCESSHUB_API_LEVEL=5", f"-I{root}", "-Xclang", "-ast-dump",
+         "-Xclang", "-ast-dump-filter=processhub", "-xc++", "-"],
+        input=source + CONTROL, stdout=subprocess.PIPE, text=True, check=True).stdout
     names = {name for name in CALL_WITH_ARGUMENTS.findall(tree) if not FOUND_ON_PURPOSE.fullmatch(name)}
     if names == {"control"}:
         return 0

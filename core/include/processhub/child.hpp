@@ -123,14 +123,6 @@ struct Instance {
   Generation generation{};
 };
 
-namespace detail {
-inline const Instance* active_among(const std::vector<Instance>& instances) {
-  for (const auto& i : instances)
-    if (i.role == Role::active && i.state == InstanceState::running) return &i;
-  return nullptr;
-}
-}  // namespace detail
-
 /// One child as the registry knows it.
 struct ChildInfo {
   ChildSpec spec{};
@@ -138,14 +130,13 @@ struct ChildInfo {
   std::vector<Instance> instances{};  ///< orphans are not instances
   std::string failure{};              ///< why it is failed; empty: it is not
 
-#if PROCESSHUB_DETAIL_LEVEL_5
-  /// The active instance, if it runs. It is a copy, so it outlives the temporary in `lookup(id)->active()`.
-  std::optional<Instance> active() const& {
-    const auto* found = detail::active_among(instances);
-    return found != nullptr ? std::optional(*found) : std::nullopt;
+  const Instance* active() PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+    for (const auto& i : instances)
+      if (i.role == Role::active && i.state == InstanceState::running) return &i;
+    return nullptr;
   }
-#else
-  const Instance* active() const PROCESSHUB_LIFETIMEBOUND { return detail::active_among(instances); }
+#if PROCESSHUB_DETAIL_LEVEL_5
+  void active() const&& = delete;  // the pointer would dangle: give the ChildInfo a name
 #endif
 };
 

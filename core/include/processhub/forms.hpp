@@ -18,6 +18,7 @@
 #include "processhub/detail/shape.hpp"
 #include "processhub/export.hpp"
 #include "processhub/payload.hpp"
+#include "processhub/short_text.hpp"
 
 namespace processhub::detail {
 
@@ -65,6 +66,11 @@ template <class T>
 struct Form<Removed<T>> {
   static void put(auto& out, const Removed<T>&) { out.pack(T{}); }
   static void take(const msgpack::object&, Removed<T>&) {}
+};
+template <>
+struct Form<ShortText> {
+  static void put(auto& out, std::string_view value) { out.pack(value); }
+  static void take(const msgpack::object& from, ShortText& value) { value = from.as<std::string>(); }
 };
 template <>
 struct Form<std::monostate> {

@@ -15,6 +15,7 @@
 
 #include "processhub/child.hpp"
 #include "processhub/config.hpp"
+#include "processhub/detail/task_callbacks.hpp"
 #include "processhub/export.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
@@ -259,6 +260,10 @@ class PROCESSHUB_API HookFunctions {
 
   // A repeated name replaces the earlier function.
   HookFunctions& add(std::string name, Handler handler) PROCESSHUB_LIFETIMEBOUND;
+  template <detail::RejectedTask<const HookSource&, const HookEvent&> F>
+  void add(std::string_view, F) {
+    detail::reject_task<F, const HookSource&, const HookEvent&>();
+  }
   /// For child_data and child_starting.
   HookFunctions& add_alter(std::string name, Alter alter) PROCESSHUB_LIFETIMEBOUND;
   /// For one event, that of the function's argument, as with processhub::on().

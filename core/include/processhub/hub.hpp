@@ -19,6 +19,7 @@
 #include "processhub/child.hpp"
 #include "processhub/config.hpp"
 #include "processhub/detail/answer.hpp"
+#include "processhub/detail/found.hpp"
 #include "processhub/detail/shape.hpp"
 #include "processhub/export.hpp"
 #include "processhub/future.hpp"
@@ -147,7 +148,7 @@ class PROCESSHUB_API Hub {
   Future<void> forget(std::string node);
 
   // Registry: never waits for the loop.
-  std::optional<ChildInfo> lookup(std::string_view id) const;
+  detail::Found<ChildInfo> lookup(std::string_view id) PROCESSHUB_DETAIL_CONST { return find_child(id); }
   std::optional<WorkerRef> active_of(std::string_view id) const;
   std::vector<Instance> instances(std::string_view id) const;
   std::vector<ChildInfo> list(Scope scope = Scope::global) const;  ///< sorted by id
@@ -183,6 +184,7 @@ class PROCESSHUB_API Hub {
   Future<InstanceAnswers<detail::AnswerTo<R, M>>> call_all(std::string_view id, const M& message,
                                                            const CallOptions& options = {}) {
     using Answer = detail::AnswerTo<R, M>;
+    if (!impl_) return Future<InstanceAnswers<Answer>>(cast_raw(id, {}, {}).error());  // it was moved from
     return detail::call_each<Answer>(id, instances(id), [&](To to) {
       auto one = options;
       one.to = to;
@@ -292,6 +294,7 @@ class PROCESSHUB_API Hub {
   explicit Hub(std::unique_ptr<Impl> impl);
 
  private:
+  std::optional<ChildInfo> find_child(std::string_view id) const;
   void call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                  std::shared_ptr<detail::CallSink> answered);
   Result<void> cast_to(std::string_view id, std::string_view message, Bytes body, To to);

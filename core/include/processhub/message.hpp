@@ -267,6 +267,7 @@ Result<T> decode_state(std::string_view bytes) {
   return processhub::decode<T>(bytes);
 }
 
+#if PROCESSHUB_DETAIL_LEVEL_5
 /// For a temporary text: the Result keeps the bytes that the `string_view` fields of its value point into.
 template <detail::HasViews T, std::same_as<Bytes> Temporary>
 Result<T> decode(Temporary&& bytes) {
@@ -277,6 +278,7 @@ Result<T> decode_state(Temporary&& bytes) {
   const detail::ReadsState skips_unknown_names;
   return detail::decode_owned<T>(bytes);
 }
+#endif
 
 }  // namespace processhub
 

@@ -167,11 +167,31 @@ template <class F>
 inline constexpr bool kCapturesReferences =
     std::is_class_v<F>&& std::is_trivially_copyable_v<F> && !std::is_standard_layout_v<F>;
 
+template <bool kIsStored>
+constexpr void reject_stored_borrowing() {
+  static_assert(
+      !kIsStored,
+      "after an early return, this blocking function would use variables that are gone: await it at "
+      "once, pass it to when_all(), or capture by value. If that cannot happen, co_await std::move(it)");
+}
+
 /// Blocking work that uses the variables of its coroutine. It cannot be awaited by name, because the
 /// coroutine could return before that.
 template <class T>
-struct [[nodiscard]] BorrowingOperation : WorkerOperation<T> {
-  explicit BorrowingOperation(WorkerOperation<T> begun) : WorkerOperation<T>(std::move(begun)) {}
+class [[nodiscard]] BorrowingOperation {
+ public:
+  using ph_resumes_in_turn = KeepsHandler;
+
+  explicit BorrowingOperation(WorkerOperation<T> begun) : operation_(std::move(begun)) {}
+  auto operator co_await() const noexcept { return operation_.operator co_await(); }
+  template <class Other>
+  operator WorkerOperation<Other>() && {  // NOLINT(google-explicit-constructor): only for the error
+    detail::reject_stored_borrowing<sizeof(WorkerOperation<Other>) != 0>();
+    return std::move(operation_);
+  }
+
+ private:
+  WorkerOperation<T> operation_;
 };
 template <class A>
 inline constexpr bool kIsBorrowing = false;

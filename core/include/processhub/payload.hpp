@@ -133,13 +133,20 @@ constexpr bool has_field(std::string_view names, std::string_view name) {
   return false;
 }
 
-/// How many of "a, b, a" are repeated further on.
+/// How many of "a, b, a" repeat an earlier name. Names are compared only if their hashes collide, because
+/// compilers limit the steps of a constant expression.
 constexpr std::size_t repeated_names(std::string_view names) {
+  constexpr std::size_t kBits = 1U << 14;
+  std::array<std::uint64_t, kBits / 64> seen{};
   std::size_t repeated = 0;
-  for (auto comma = names.find(','); comma != std::string_view::npos; comma = names.find(',')) {
-    const auto name = field_name(names, 0);
-    names.remove_prefix(comma + 1);
-    if (names.find(name) != std::string_view::npos && has_field(names, name)) ++repeated;
+  for (std::size_t begin = 0, end = 0; begin < names.size(); begin = ++end) {
+    std::size_t hash = 0;
+    for (; end < names.size() && names[end] != ','; ++end)
+      if (names[end] != ' ') hash = (hash * 131 + static_cast<unsigned char>(names[end])) % (kBits - 3);
+    const auto bit = std::uint64_t{1} << hash % 64;
+    if ((seen[hash / 64] & bit) != 0 && has_field(names.substr(0, begin), field_name(names.substr(begin), 0)))
+      ++repeated;
+    seen[hash / 64] |= bit;
   }
   return repeated;
 }

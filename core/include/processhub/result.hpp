@@ -170,11 +170,11 @@ class PROCESSHUB_NODISCARD Result {
   T operator*() const&& { return detached(**this); }
   T* operator->() & { return &**this; }
   const T* operator->() const& { return &**this; }
-  T* operator->() && requires(!detail::HasOwningMembers<T>) { return &**this; }
+  T* operator->() && requires(!detail::HasOwningMembers<T>) { return detached(&**this); }
   [[deprecated("-> on a temporary Result dangles in a loop or a reference: write .value().member")]] T*
       operator->() &&
       requires detail::HasOwningMembers<T> {
-    return &**this;
+    return detached(&**this);
   }
 
   std::conditional_t<detail::IsReport<T>, Error, const Error&> error() const& {

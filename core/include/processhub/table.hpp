@@ -36,12 +36,12 @@ concept TakesCopy = std::is_same_v<F, R (*)(V)> || requires(R (F::*call)(V) cons
   call = &F::operator();
 };
 
-/// `Change` cannot modify a V, and returns what could be meant to replace it.
+/// `Change` is not generic, and cannot modify a V.
 template <class Change, class V>
-concept OnlyReturns = requires {
+concept OnlyReads = requires {
   &std::decay_t<Change>::operator();
 }
-&&std::is_invocable_v<Change, const V&> && !std::is_void_v<std::invoke_result_t<Change, V&>>;
+&&std::is_invocable_v<Change, const V&>;
 
 }  // namespace detail
 
@@ -89,7 +89,7 @@ class Table {
   template <class Change>
   void update(const K& key, Change&& change) {
 #if PROCESSHUB_DETAIL_LEVEL_5
-    static_assert(!detail::TakesCopy<Change, V> && !detail::OnlyReturns<Change, V>,
+    static_assert(!detail::TakesCopy<Change, V> && !detail::OnlyReads<Change, V>,
                   "the function of update() changes a copy, and what it returns is ignored: take a V&");
     detail::reject_task<Change, V&>();
 #endif

@@ -140,9 +140,7 @@ struct TaskPromiseBase {
   void unhandled_exception() { thrown = std::current_exception(); }
   template <class A>
   decltype(auto) await_transform(A&& awaitable) const {
-    static_assert(!std::is_lvalue_reference_v<A> || !kIsBorrowing<std::remove_cvref_t<A>>,
-                  "after an early return, this blocking function would use variables that are gone: await it "
-                  "at once, pass it to when_all(), or capture by value");
+    reject_stored_borrowing<std::is_lvalue_reference_v<A> && kIsBorrowing<std::remove_cvref_t<A>>>();
     if constexpr (requires { detail::as_operation(awaitable); })
       return detail::as_operation(awaitable);
     else if constexpr (std::is_lvalue_reference_v<A> && kIsTask<std::remove_cvref_t<A>>)
@@ -245,11 +243,23 @@ inline RootTask run_task(TaskSet&, Task<> task) { co_await task; }
 
 /// As Worker::spawn(), in the worker whose turn the calling thread is in.
 PROCESSHUB_API void spawn_in_turn(Task<> task);
+/// Logs the error of a Task that nobody awaits.
+PROCESSHUB_API void report_in_turn(const Error& error);
+
+template <class T>
+concept HasError = !std::is_void_v<T> && requires(const T& result) {
+  Error(result.error());
+};
 
 template <class T>
 Task<> await_keeping([[maybe_unused]] std::shared_ptr<const void> kept, Task<T> task) {
   const auto running = std::move(task);  // a local, so that it is destroyed before `kept`
-  static_cast<void>(co_await running);
+  if constexpr (HasError<T>) {
+    const auto result = co_await running;
+    if (!result) detail::report_in_turn(result.error());
+  } else {
+    static_cast<void>(co_await running);
+  }
 }
 
 /// A coroutine refers to the captures of its lambda, and to arguments that it takes by reference. So the Task

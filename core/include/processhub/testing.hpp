@@ -256,7 +256,9 @@ class PROCESSHUB_API Cluster {
   // -- what one node knows
   std::vector<NodeInfo> nodes(std::string_view seen_by) const;        ///< all it has met, itself included
   std::vector<std::string> up_nodes(std::string_view seen_by) const;  ///< names of those it believes up
-  std::optional<ChildInfo> lookup(std::string_view seen_by, const std::string& id) const;
+  detail::Found<ChildInfo> lookup(std::string_view seen_by, const std::string& id) PROCESSHUB_DETAIL_CONST {
+    return find_child(seen_by, id);
+  }
   std::vector<ChildInfo> list(std::string_view seen_by) const;  ///< sorted by id
   HubStats stats(std::string_view node) const;
 
@@ -305,6 +307,7 @@ class PROCESSHUB_API Cluster {
                                Bytes body, SendOptions options);
   void wait(const std::function<bool()>& ready, Duration timeout);
   Error unanswered(std::string_view what, std::string_view node) const;
+  std::optional<ChildInfo> find_child(std::string_view seen_by, const std::string& id) const;
   Worker* instance(std::string_view id, std::string_view node) const;
 
   friend class ProgramWorld;  // of hub-sim

@@ -2,17 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "processhub/detail/api_level.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
-#include "processhub/short_text.hpp"
 
 namespace processhub {
 
-/// A plain value, which holds a copy of the name that it was given.
+/// Trivially copyable: it refers to the name it was given.
 class To {
  public:
   enum class Which : std::uint8_t { active, any, node, all };
@@ -24,16 +25,21 @@ class To {
   /// Every instance, passive ones too; for casts and broadcasts (call_all asks all).
   static const To all;
   /// The one on the node of this name; an error if it has none.
-  static constexpr To node(std::string_view name) { return To(Which::node, name); }
+  static constexpr To node(std::string_view name PROCESSHUB_LIFETIMEBOUND) { return To(Which::node, name); }
+#if PROCESSHUB_DETAIL_LEVEL_5
+  template <class Text>
+  requires std::is_same_v<std::remove_const_t<Text>, std::string>
+  static To node(Text&&) = delete;  // the name would dangle: keep it in a variable
+#endif
 
   constexpr Which which() const { return which_; }
-  constexpr std::string_view name() const PROCESSHUB_LIFETIMEBOUND { return name_; }
+  constexpr std::string_view name() const { return name_; }
 
  private:
   constexpr explicit To(Which which, std::string_view name = {}) : which_(which), name_(name) {}
 
   Which which_ = Which::active;
-  ShortText name_{};
+  std::string_view name_{};
 };
 
 inline constexpr To To::any{Which::any};

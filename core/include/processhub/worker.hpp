@@ -91,18 +91,21 @@ requires(!requires(Handlers<W> & own) { W::handlers(own); }) &&
   using Type = Handlers<std::remove_pointer_t<decltype(detail::table_of(&W::handlers))>>;
 };
 
+/// It is the override, or the handler of a message.
+template <class Override, class W, auto Method>
+concept IsCalled = std::is_convertible_v<decltype(Method), Override> ||
+    std::is_class_v<typename SignatureOf<W, decltype(Method), Method>::Handler::Message>;
+
 /// False if W hides a virtual function of Worker behind one with another signature. A private one is not
 /// seen.
 template <class W>
-concept OverridesAsDeclared =
-    (
-        !requires { &W::on_start; } || requires(void(W::*f)(StartReason)) { f = &W::on_start; }) &&
-    (
-        !requires { &W::on_stop; } || requires(void(W::*f)(StopReason)) { f = &W::on_stop; }) &&
-    (
-        !requires { &W::on_role; } || requires(void(W::*f)(Role)) { f = &W::on_role; }) &&
-    (
-        !requires { &W::may_move; } || requires(bool(W::*f)() const) { f = &W::may_move; });
+concept OverridesAsDeclared = (!requires { &W::on_start; } ||
+                               IsCalled<void (W::*)(StartReason), W, &W::on_start>)&&(!requires {
+  &W::on_stop;
+} || IsCalled<void (W::*)(StopReason), W, &W::on_stop>)&&(!requires {
+  &W::on_role;
+} || IsCalled<void (W::*)(Role), W, &W::on_role>)&&(!requires { &W::may_move; } ||
+                                                    IsCalled<bool (W::*)() const, W, &W::may_move>);
 
 template <class W>
 concept HasMutableState = std::is_lvalue_reference_v<decltype(std::declval<W&>().state())> &&

@@ -16,6 +16,7 @@
 #include "processhub/caller_info.hpp"
 #include "processhub/child.hpp"
 #include "processhub/detail/answer.hpp"
+#include "processhub/detail/found.hpp"
 #include "processhub/detail/shape.hpp"
 #include "processhub/hub_access.hpp"
 #include "processhub/ids.hpp"
@@ -270,6 +271,11 @@ class PROCESSHUB_API WorkerContext {
   virtual void broadcast_raw(std::string_view tag, std::string_view message, Bytes body) = 0;
   virtual void call_raw(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
                         std::function<void(Result<Bytes>)> then) = 0;
+  template <detail::ReturnsTask<const Result<Bytes>&> F>
+  void call_raw(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
+                F then) {
+    call_raw(to, message, std::move(body), options, detail::spawning<Result<Bytes>>(std::move(then)));
+  }
 
   /// Tells this worker, as turns of it, how another child is: now, and whenever that changes, until
   /// unmonitor() or until the worker ends (where the child moves to it monitors anew, in on_start). What
@@ -342,7 +348,7 @@ class PROCESSHUB_API WorkerContext {
     hub().dispatch(std::string(name), std::move(body), scope, priority);
   }
 
-  std::optional<ChildInfo> lookup(std::string_view id) { return hub().lookup(id); }
+  detail::Found<ChildInfo> lookup(std::string_view id) PROCESSHUB_DETAIL_MUTABLE { return hub().lookup(id); }
   std::vector<ChildInfo> list(Scope scope = Scope::global) { return hub().list(scope); }  ///< sorted by id
   std::vector<ChildInfo> by_tag(std::string_view tag) { return hub().by_tag(tag); }
   std::vector<ChildInfo> by_metadata(const Metadata& wanted) { return hub().by_metadata(wanted); }
@@ -440,6 +446,7 @@ class PROCESSHUB_API WorkerContext {
 namespace detail {
 struct TaskAccess {
   static TaskSet& tasks_of(Worker& worker) { return worker.tasks(); }
+  static WorkerContext& context_of(const Worker& worker) { return worker.ctx(); }
   static void spawn(Worker& worker, Task<> task) { worker.spawn(std::move(task)); }
 };
 

@@ -105,6 +105,8 @@ Result<Bytes> stored_result_of(Work& work, std::string_view key, const std::stop
   static_assert(
       !std::is_same_v<WorkResult<Work, Item...>, Error>,
       "the function of a run returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
+  static_assert(!kIsTask<WorkResult<Work, Item...>>,
+                "the function of a run is no coroutine: it may block instead");
   if constexpr (std::is_void_v<WorkResult<Work, Item...>>) {
     detail::do_work(work, key, stop, item...);
     if (kTakesStopToken<Work, Item&...> && stop.stop_requested()) return Error{};

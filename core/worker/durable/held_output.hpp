@@ -13,6 +13,7 @@
 
 #include "core/worker/durable/open_reply.hpp"
 #include "core/worker/durable/saves.hpp"
+#include "processhub/to.hpp"
 #include "processhub/trace.hpp"
 
 namespace processhub::runtime {
@@ -29,6 +30,25 @@ struct Owned<std::string_view> {
   explicit Owned(std::string_view given) : text(given) {}
   std::string_view take() const { return text; }
   std::string text;
+};
+template <>
+struct Owned<To> {
+  explicit Owned(To given) : to(given), node(given.name()) {}
+  To take() const { return to.which() == To::Which::node ? To::node(node) : to; }
+  To to;
+  std::string node;
+};
+template <>
+struct Owned<CallOptions> {
+  explicit Owned(const CallOptions& given) : options(given), to(given.to), key(given.idempotency_key) {}
+  const CallOptions& take() {
+    options.to = to.take();
+    options.idempotency_key = key;
+    return options;
+  }
+  CallOptions options;
+  Owned<To> to;
+  std::string key;
 };
 
 class HeldOutput {

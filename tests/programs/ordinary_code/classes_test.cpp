@@ -52,8 +52,13 @@ struct Greets {
   std::string greet(const Greet&) const { return text; }
   std::string text = long_text();
 };
+struct Close {
+  PROCESSHUB_FIELDS()
+};
 struct Door : ph::Worker, Greets {
-  static void handlers(ph::Handlers<Door>& h) { h.on<&Door::greet>(); }
+  static void handlers(ph::Handlers<Door>& h) { h.on<&Door::greet>().on<&Door::on_stop>(); }
+#pragma GCC diagnostic ignored "-Woverloaded-virtual"
+  void on_stop(const Close&) {}  // a handler may have this name
 
  private:
   void on_start(ph::StartReason) noexcept override { text += '!'; }

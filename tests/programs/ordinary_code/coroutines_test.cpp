@@ -36,7 +36,7 @@ class Desk : public ph::Worker {
 
  private:
   using Text = ph::Result<std::string>;
-  static constexpr std::size_t kCallbacks = 8;
+  static constexpr std::size_t kCallbacks = 9;
 
   std::string greet(const Greet&) const { return long_text(); }
   Box box(const GetBox&) const {
@@ -71,6 +71,8 @@ class Desk : public ph::Worker {
     if (!ctx().handle().post(plain("post"))) throw std::runtime_error("post");
     ctx().call("desk/other", Greet{}).then(with_answer("then"));
     ctx().call("desk/other", Greet{}, 30s, with_answer("call"));
+    ctx().call_raw("desk/other", "greet", ph::encode(Greet{}), {},
+                   [this](const auto&) { return note("raw"); });
     ctx().monitor(long_text().substr(0, 1), [this](const ph::ChildNews& news) -> ph::Task<> {
       co_await ctx().sleep(1ms);
       if (news.id == "a") ran_.insert("monitor");
@@ -96,13 +98,14 @@ class Desk : public ph::Worker {
 
   ph::Task<std::vector<std::string>> twice(const Twice&) {
     std::vector<std::string> seen;
-    const auto asked = ctx().call("desk/other", Greet{}, 30s);
+    auto asked = ctx().call("desk/other", Greet{}, 30s);
     const auto settings = [&] { return asked; };
-    for (int i = 0; i < 2; ++i) seen.push_back(text_of(co_await settings()));
+    seen.push_back(text_of(co_await settings()));
+    seen.push_back(text_of(co_await settings()));
     seen.push_back(text_of(co_await asked));
 
     auto boxed = ctx().call("desk/other", GetBox{});
-    for (int i = 0; i < 2; ++i)
+    for (int i = 0; i < 2; ++i)  // NOLINTNEXTLINE(bugprone-use-after-move): the second await is under test
       seen.push_back(std::to_string(*(co_await std::move(boxed)).value().parts.at(0)));
 
     auto operation = ctx().blocking([] { return long_text(); });
@@ -112,7 +115,7 @@ class Desk : public ph::Worker {
 
     const auto first = [&] { return seen.front(); };
     const auto [left, right] = co_await ph::when_all(ctx().blocking(first), ctx().blocking(first));
-    seen.push_back(*left == *right ? "equal" : "different");
+    seen.emplace_back(*left == *right ? "equal" : "different");
 
     auto task = load();
     seen.push_back(co_await task);
@@ -147,8 +150,9 @@ ph::Hub hub_with_desks() {
 TEST_CASE("a callback of a worker that returns a Task runs it, with its captures and arguments") {
   auto hub = hub_with_desks();
   for (const auto* id : {"desk/1", "hosted/1"})
-    CHECK(hub.call(id, Callbacks{}, 60s).get().value() ==
-          std::set<std::string>{"after", "call", "every", "monitor", "post", "returned", "spawn", "then"});
+    CHECK(hub.call(id, Callbacks{}, 60s).get().value() == std::set<std::string>{"after", "call", "every",
+                                                                                "monitor", "post", "raw",
+                                                                                "returned", "spawn", "then"});
 }
 
 TEST_CASE("a second co_await yields the value or an error, and never an empty success") {

@@ -33,14 +33,13 @@ struct Account : ph::Worker {
   int paid = 0;
 };
 
-TEST_CASE("options keep a key and a node's name that were temporaries") {
+TEST_CASE("options keep their idempotency key") {
   auto hub = start_hub(ph::WorkerTypes{}.entity<Account>("account", {.durable = true}));
-  REQUIRE(hub.start_child({.id = "till", .type = "account", .durable = true}).get());
   std::vector<ph::CallOptions> kept;
   for (int order = 1; order <= 3; ++order) kept.push_back({.idempotency_key = key_of(order)});
   for (int repeat = 0; repeat < 2; ++repeat)
     for (int order = 1; order <= 3; ++order) {
-      CHECK(hub.call("till", Pay{10}, kept[order - 1]).get().value() == 10 * order);
+      CHECK(hub.call("account/1", Pay{10}, kept[order - 1]).get().value() == 10 * order);
       CHECK(hub.call("account/2", Forward{order}).get().value() == 10 * order);
     }
 
@@ -54,9 +53,6 @@ TEST_CASE("options keep a key and a node's name that were temporaries") {
   while (hub.call("account/3", Pay{0}).get().value() < 30)
     REQUIRE(std::chrono::steady_clock::now() < deadline);
   CHECK(hub.call("account/3", Pay{0}).get().value() == 30);
-
-  const auto here = ph::To::node(std::string(hub.node().name()));
-  CHECK(hub.call("till", Pay{0}, {.to = here}).get().value() == 30);
 
   const ph::CallOptions longest{.idempotency_key = std::string(255, 'k')};
   CHECK(hub.call("account/1", Pay{1}, longest).get());
@@ -119,10 +115,10 @@ TEST_CASE("the value and the error of a temporary Result outlive it") {
 
   const auto& refusal = hub.call("desk", Refuse{}).get().error();
   const auto& missing = hub.call("nobody", Names{}).get().error().message;
-  const auto active = hub.lookup("desk")->active();
+  const auto& instances = hub.lookup("desk").value().instances;
   CHECK(refusal.message == long_text());
   CHECK(missing == "no child 'nobody'");
-  CHECK(active->ref.node == hub.node());
+  CHECK(instances.at(0).ref.node == hub.node());
 }
 
 TEST_CASE("a Result keeps the text that a string_view in its value points into") {
@@ -173,11 +169,12 @@ TEST_CASE("a Hub, Client or Future that was moved from reports an error") {
   move_from(client), move_from(hub), move_from(future), move_from(promise);
 
   const auto use = [](auto& gone) {
-    for (const auto& error : {gone.call("a", Names{}).get().error(), gone.cast("a", Names{}).error(),
-                              gone.send("a", Names{}).get().error(), gone.publish("a", Names{}).error(),
-                              gone.broadcast("a", Names{}).error(), gone.ensure_child({}).get().error(),
-                              gone.stop_child("a").get().error(), gone.migrate("a", "b").get().error(),
-                              gone.subscribe("a", [](const ph::TopicMessage&) {}).error()})
+    for (const auto& error :
+         {gone.call("a", Names{}).get().error(), gone.call_all("a", Names{}).get().error(),
+          gone.cast("a", Names{}).error(), gone.send("a", Names{}).get().error(),
+          gone.publish("a", Names{}).error(), gone.broadcast("a", Names{}).error(),
+          gone.ensure_child({}).get().error(), gone.stop_child("a").get().error(),
+          gone.migrate("a", "b").get().error(), gone.subscribe("a", [](const ph::TopicMessage&) {}).error()})
       CHECK(error == ph::Error{ph::ErrorCode::stopped, "this Hub or Client was moved from"});
     gone.unsubscribe(1);
     CHECK_THROWS_AS(gone.node(), std::logic_error);

@@ -52,6 +52,23 @@ TEST_CASE("released idioms: an idempotency key is used as a std::string_view") {
   CHECK(std::hash<std::string_view>()(copy.idempotency_key) == std::hash<std::string_view>()("er-1"));
 }
 
+TEST_CASE("released idioms: a key refers to a variable, and copies only a temporary") {
+  std::string buffer = "order-1";
+  const CallOptions reused{.idempotency_key = buffer};
+  const auto copy = reused;
+  const std::string_view chosen = copy.idempotency_key.empty() ? "none" : copy.idempotency_key;
+  buffer.back() = '2';
+  CHECK((reused.idempotency_key == "order-2" && chosen == "order-2"));
+  CHECK(encode(reused.idempotency_key) == encode(buffer));
+  static_assert(std::is_trivially_copyable_v<To>);
+
+  std::vector<SendOptions> kept;
+  for (const auto* order : {"1", "2", "3"})
+    kept.push_back({.idempotency_key = std::string(order) + "/payment-by-card"});
+  CHECK((kept.front().idempotency_key == "1/payment-by-card" &&
+         kept.back().idempotency_key == "3/payment-by-card"));
+}
+
 struct Transfer {
   std::string from{}, to{};
   PROCESSHUB_FIELDS(from, from)

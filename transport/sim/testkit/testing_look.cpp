@@ -32,7 +32,7 @@ std::vector<std::string> Cluster::up_nodes(std::string_view seen_by) const {
   return out;
 }
 
-std::optional<ChildInfo> Cluster::lookup(std::string_view seen_by, const std::string& id) const {
+std::optional<ChildInfo> Cluster::find_child(std::string_view seen_by, const std::string& id) const {
   const auto& node = impl_->node(seen_by);
   const auto found = node.registry().find(id);
   if (!node.running() || found == node.registry().end()) return {};

@@ -8,7 +8,7 @@
 #define PROCESSHUB_NODISCARD [[nodiscard]]
 /// These two qualify a member function that depends on the level.
 #define PROCESSHUB_DETAIL_CONST const&
-#define PROCESSHUB_DETAIL_MUTABLE &
+#define PROCESSHUB_DETAIL_MUTABLE &  // NOLINT(bugprone-macro-parentheses): not an expression
 #else
 #define PROCESSHUB_DETAIL_LEVEL_5 0
 #define PROCESSHUB_NODISCARD

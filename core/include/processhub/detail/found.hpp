@@ -1,0 +1,37 @@
+// Found<T>: the std::optional that lookup() returns. With PROCESSHUB_API_LEVEL=5, a temporary one behaves as
+// a temporary Result does.
+#pragma once
+
+#include <optional>
+#include <utility>
+
+#include "processhub/detail/api_level.hpp"
+
+namespace processhub::detail {
+
+#if PROCESSHUB_DETAIL_LEVEL_5
+template <class T>
+struct Found : std::optional<T> {
+  using Base = std::optional<T>;
+  using Base::Base;
+  Found(Base found) : Base(std::move(found)) {}  // NOLINT(google-explicit-constructor)
+
+  T& value() & { return Base::value(); }
+  const T& value() const& { return Base::value(); }
+  T value() && { return std::move(Base::value()); }
+  T& operator*() & { return value(); }
+  const T& operator*() const& { return value(); }
+  T operator*() && { return std::move(value()); }
+  T* operator->() & { return &value(); }
+  const T* operator->() const& { return &value(); }
+  [[deprecated("-> on a temporary dangles in a loop, a reference or a pointer: write .value().member")]] T*
+  operator->() && {
+    return &value();
+  }
+};
+#else
+template <class T>
+using Found = std::optional<T>;
+#endif
+
+}  // namespace processhub::detail
