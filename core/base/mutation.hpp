@@ -88,6 +88,7 @@ enum class Mutation : std::uint8_t {
   erases_before_repeats,    ///< a workflow is erased although repeats of its input wait
   registry_file_ends_children,  ///< an old child from a registry file displaces the running one
   keeps_stopped_rival,          ///< a node that has missed a stop removes the next child with that id
+  inbox_waits_for_no_room,      ///< a doorbell evicts an entity, and leaves the room to the next call
 };
 
 #ifdef PROCESSHUB_MUTATIONS

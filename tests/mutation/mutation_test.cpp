@@ -15,6 +15,7 @@
 
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
+#include "tests/sim/crowded_node.hpp"
 #include "tests/support/folders.hpp"
 #include "tests/support/registry_restarts.hpp"
 #include "tests/support/seat_model.hpp"
@@ -32,6 +33,7 @@ namespace mutation_test {
 using namespace processhub;
 using namespace processhub::sim;
 using hub_sim::read_file;
+using store_load_test::play_crowded_node;
 
 namespace {
 
@@ -141,6 +143,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::registry_file_removes_all, "registry_file_removes_all", 40, nullptr, play_restarts},
     {Mutation::registry_file_forgets_stops, "registry_file_forgets_stops", 40, nullptr, play_restarts},
     {Mutation::registry_file_ends_children, "registry_file_ends_children", 40, nullptr, play_restarts},
+    {Mutation::inbox_waits_for_no_room, "inbox_waits_for_no_room", 12, nullptr, play_crowded_node},
     {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},
@@ -262,6 +265,8 @@ TEST_CASE("the workloads of workflows and registry files find their bugs") {
   find_all(play_workflows);
   find_all(play_restarts);
 }
+
+TEST_CASE("a crowded node finds sent messages that calls starve") { find_all(play_crowded_node); }
 
 TEST_CASE("the model of votes finds who proposes without asking for earlier ones") { find_all(play_votes); }
 

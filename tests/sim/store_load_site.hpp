@@ -37,12 +37,22 @@ struct Later {
 struct Wait {
   PROCESSHUB_FIELDS()
 };
+struct AddSlowly {
+  std::uint32_t before = 0;  ///< bytes
+  std::uint32_t after = 0;
+  PROCESSHUB_FIELDS(before, after)
+};
+struct Forward {
+  std::string to{};
+  PROCESSHUB_FIELDS(to)
+};
 
 class Tally : public Worker {
  public:
   static void handlers(Handlers<Tally>& h) {
     h.on<&Tally::add>().on<&Tally::get>().on<&Tally::wait>().on<&Tally::later>().on<&Tally::pay>(
         transactional);
+    h.on<&Tally::add_slowly>().on<&Tally::forward>();
   }
   struct State {
     int count = 0;
@@ -62,6 +72,12 @@ class Tally : public Worker {
   }
   int get(const Get& /*unused*/) const { return state_.count; }
   processhub::Task<> wait(Wait /*unused*/) { co_await ctx().sleep(3s); }
+  processhub::Task<> add_slowly(AddSlowly m) {
+    add({m.before});
+    co_await ctx().sleep(200ms);
+    add({m.after});
+  }
+  void forward(const Forward& m) const { ctx().send(m.to, Add{}); }
 
   State state_{};
 };
@@ -110,6 +126,10 @@ struct Site : ClusterObserver {
   const Operation* add_with_key(int number, const std::string& key, Duration timeout) {
     return &cluster.call("a", tally(number), "add", encode(Add{}), timeout, false, {}, make_key(key));
   }
+  const Operation* send(int number, std::uint32_t bytes = 0) {
+    return &cluster.call("a", tally(number), std::string(kSendMessage),
+                         encode(SendEnvelope{"add", encode(Add{bytes})}), 3s);
+  }
   const Operation* pay(Duration timeout) {
     return &cluster.call("a", tally(0), "pay", encode(Pay{}), timeout);
   }
@@ -143,6 +163,18 @@ struct Site : ClusterObserver {
       cluster.run_for(20ms);
     }
     return calls;
+  }
+  /// Asks the store, because a call would activate the entity.
+  std::uint64_t saves_of(int number) {
+    const auto& rows = cluster.store()->referee.all_entities();
+    const auto row = rows.find(tally(number));
+    return row == rows.end() ? 0 : row->second.revision;
+  }
+  /// How many of these entities have been saved so often.
+  int saved_among(int first, int count, std::uint64_t saves = 1) {
+    int found = 0;
+    for (int number = first; number < first + count; ++number) found += saves_of(number) >= saves ? 1 : 0;
+    return found;
   }
   bool is_active(int number) { return cluster.node("a").registry().contains(tally(number)); }
   bool has_logged(const char* text) const { return log.find(text) != std::string::npos; }

@@ -1,4 +1,5 @@
 // A store that is slow, has locked rows or loses commits, and a node that is full of entities.
+#include "tests/sim/crowded_node.hpp"
 #include "tests/sim/store_load_site.hpp"
 
 namespace store_load_test {
@@ -284,6 +285,40 @@ TEST_CASE("casts wait for room at max_active_entities and at activation_rate") {
     site.cluster.run_for(4s);
     const auto& rows = site.cluster.store()->referee.all_entities();
     CHECK(std::ranges::count_if(rows, [](const auto& row) { return row.second.revision == 1; }) == 100);
+  }
+}
+
+TEST_CASE("at max_active_entities, a sent message gets the room that is freed for it") {
+  Site site({.max_active_entities = 1});
+  site.await(site.add(0));
+  site.await(site.send(1));
+  site.cluster.run_for(100ms);
+  CHECK(site.saves_of(1) == 1);
+}
+
+TEST_CASE("at each limit of activations, sent messages and reminders get their turn beside calls") {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    CAPTURE(seed);
+    CHECK(play_crowded_node(seed) == "");
+  }
+}
+
+TEST_CASE("at each limit of activations, calls and casts get their turn beside a backlog of sent messages") {
+  constexpr int kBacklog = 1'000;
+  for (const auto& config : {HubConfig{.max_active_entities = 4}, HubConfig{.activation_rate = 40}}) {
+    Site site(config);
+    for (int number = 0; number < kBacklog; ++number) site.send(number);
+    site.cluster.run_for(1s);
+    const auto calls = site.offer(5, 4, [&](int number) {
+      site.cluster.cast("a", tally(2 * kBacklog + number), "add", encode(Add{}));
+      return site.add(kBacklog + number);
+    });
+    site.cluster.run_for(2s);
+    CHECK(good(calls) == 20);
+    CHECK(site.saved_among(2 * kBacklog, 20) == 20);
+    CHECK(site.saved_among(0, kBacklog) < kBacklog);
+    site.cluster.run_for(40s);
+    CHECK(site.saved_among(0, kBacklog) == kBacklog);
   }
 }
 

@@ -8,9 +8,12 @@ namespace processhub::protocol {
 namespace {
 constexpr Duration kEvictionTakes = std::chrono::milliseconds(500);
 constexpr Duration kEvictAgain = std::chrono::milliseconds(40);
-constexpr std::size_t kMostWaitingForRoom = 10'000;
 constexpr std::size_t kSmallestSample = 64;
 constexpr std::size_t kMostEvictions = 1'000;  // in one turn of the loop
+// Quarters of activation_rate. Whatever waits would otherwise take the whole rate at the beginning of each
+// second.
+constexpr std::uint32_t kLeftToCalls = 1;
+constexpr std::uint32_t kLeftToCallsAndCasts = 2;
 }  // namespace
 
 Error ActivationLimits::refusal(const char* what, const char* option, std::uint64_t limit) {
@@ -27,41 +30,63 @@ void ActivationLimits::list(std::vector<Concern>& out) const {
                  "call, cannot be evicted"});
 }
 
-Result<bool> ActivationLimits::admit(const std::string& id, bool is_cast, std::size_t active,
-                                     std::size_t starting) {
-  const auto& config = ctx_.config;
+bool ActivationLimits::has_rate(std::uint32_t quarters_left) {
   if (ctx_.now - second_began_ >= std::chrono::seconds(1)) {
     second_began_ = ctx_.now;
     in_this_second_ = 0;
   }
-  // Waiting casts would take the whole rate at the beginning of each second.
-  if (in_this_second_ >= config.activation_rate - (is_cast ? config.activation_rate / 4 : 0)) {
-    if (is_cast && lets_wait(id)) return false;
+  const auto rate = ctx_.config.activation_rate;
+  return in_this_second_ < rate - rate / 4 * quarters_left;
+}
+
+Result<bool> ActivationLimits::admit(const std::string& id, Cause cause, std::size_t active,
+                                     std::size_t starting) {
+  const auto& config = ctx_.config;
+  const bool is_within_rate = has_rate(cause == Cause::call ? 0 : kLeftToCalls);
+  if (is_within_rate && has_room(active + reserved_)) {
+    was_last_a_doorbell_ = cause == Cause::doorbell;
+    doorbells_.remove(id);  // each activation reads the inbox and the reminders
+    return ++in_this_second_, true;
+  }
+  auto& queue = cause == Cause::doorbell ? doorbells_ : waiting_;
+  if (cause == Cause::doorbell) doorbells_due_ = std::min(doorbells_due_, ctx_.now + kEvictAgain);
+  if (!is_within_rate) {
+    if (cause != Cause::call && queue.add(id)) return false;
     return refusal(" activates too many entities a second", "activation_rate", config.activation_rate);
   }
-  if (active < config.max_active_entities && !has_too_many_bytes()) return ++in_this_second_, true;
-  if (evictable_.size() + starting != 0 && makes_room_for(id, is_cast)) return false;
+  if (evictable_.size() + starting + reserved_ != 0 && makes_room_for(id, cause, queue)) return false;
   if (has_too_many_bytes())
     return refusal(" has too much state in active entities", "max_active_bytes", config.max_active_bytes);
   return refusal(" has too many active entities", "max_active_entities", config.max_active_entities);
 }
 
-bool ActivationLimits::lets_wait(const std::string& id) {
-  if (waiting_.size() < kMostWaitingForRoom && waiting_ids_.insert(id).second) waiting_.push_back(id);
-  return waiting_ids_.contains(id);
+std::optional<std::string> ActivationLimits::next_doorbell(std::size_t active, bool may_start) {
+  if (ctx_.now < doorbells_due_) return std::nullopt;
+  reserved_ = 0;
+  doorbells_due_ = doorbells_.empty() ? kNever : ctx_.now + kEvictAgain;
+  if (doorbells_.empty() || !may_start || !has_rate(kLeftToCallsAndCasts)) return std::nullopt;
+  if (has_room(active)) return doorbells_due_ = ctx_.now, doorbells_.take_first();
+  if (ctx_.now - last_eviction_ >= kEvictAgain) order_evictions(doorbells_.size());
+  return std::nullopt;
 }
 
-/// While all entities are busy it refuses a call at once, but keeps trying.
-bool ActivationLimits::makes_room_for(const std::string& id, bool is_cast) {
-  if (waiting_ids_.contains(id)) return true;
-  if (waiting_.size() >= kMostWaitingForRoom) return false;
+/// While all entities are busy it refuses a call at once, but keeps trying. A doorbell waits even then, and
+/// is refused only so that the limit is reported.
+bool ActivationLimits::makes_room_for(const std::string& id, Cause cause, WaitingIds& queue) {
+  if (queue.contains(id)) return cause != Cause::doorbell || !are_all_busy();
+  if (queue.is_full()) return false;
+  order_evictions(1);
+  return (cause != Cause::call || !are_all_busy()) && queue.add(id);
+}
+
+void ActivationLimits::order_evictions(std::size_t count) {
   if (fruitless_since_ == kNever || (due_ == kNever && ctx_.now - last_eviction_ > kEvictionTakes / 2))
     fruitless_since_ = ctx_.now;
-  const bool all_are_busy = ctx_.now - fruitless_since_ >= kEvictionTakes;
-  ++wanted_;
-  due_ = std::min(due_, all_are_busy ? last_eviction_ + kEvictAgain : ctx_.now);
-  return (is_cast || !all_are_busy) && lets_wait(id);
+  wanted_ += count;
+  due_ = std::min(due_, are_all_busy() ? last_eviction_ + kEvictAgain : ctx_.now);
 }
+
+bool ActivationLimits::are_all_busy() const { return fruitless_since_ <= ctx_.now - kEvictionTakes; }
 
 void ActivationLimits::on(const event::EntityResized& resized) {
   const auto found = evictable_.find(resized.serial);
@@ -73,16 +98,11 @@ void ActivationLimits::on(const event::EntityResized& resized) {
 std::optional<std::string> ActivationLimits::on_down(std::uint64_t serial) {
   if (const auto ended = evictable_.extract(serial)) bytes_ -= ended.mapped();
   fruitless_since_ = kNever;
-  if (waiting_.empty()) return std::nullopt;
-  auto id = std::move(waiting_.front());
-  waiting_.pop_front();
-  waiting_ids_.erase(id);
-  return id;
-}
-
-void ActivationLimits::forget_waiting() {
-  waiting_.clear();
-  waiting_ids_.clear();
+  const bool is_turn_of_calls = was_last_a_doorbell_ && !waiting_.empty();
+  if (is_turn_of_calls || doorbells_.empty() || !has_rate(kLeftToCallsAndCasts)) return waiting_.take_first();
+  ++reserved_;
+  doorbells_due_ = ctx_.now;
+  return std::nullopt;
 }
 
 /// The oldest of a sample go, so that no message has to update a list of the least recently used.

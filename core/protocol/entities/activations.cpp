@@ -20,6 +20,13 @@ constexpr Duration kObsolete = std::chrono::seconds(3);
 effect::StartWorker::Cause cause_of_activation(const CallRequest& request, Duration patience) {
   return {request.message, request.token != 0 ? request.number : nullptr, request.call_key(), patience};
 }
+
+ActivationLimits::Cause cause_for_limits(const CallRequest& request) {
+  using enum ActivationLimits::Cause;
+  if (request.token != 0) return call;
+  if (request.kind() != MessageKind::doorbell) return cast;
+  return mutated(Mutation::inbox_waits_for_no_room) ? call : doorbell;
+}
 }  // namespace
 
 Activations::Activations(Context& context, Registry& registry, RegistrySync& registry_sync,
@@ -110,8 +117,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   if (patience <= Duration(0)) return {ErrorCode::timeout, "entity '" + id + "' was not activated in time"};
   if (type.spec.kind->durable)
     if (auto admitted = ctx_.admit_to_store(store::Work::activation, patience); !admitted) return admitted;
-  const bool is_cast = cause.token == 0 && cause.kind() != MessageKind::doorbell;
-  const auto fits = limits_.admit(id, is_cast, active_.size(), starting_.size());
+  const auto fits = limits_.admit(id, cause_for_limits(cause), active_.size(), starting_.size());
   if (!fits) return fits.error();
   if (!*fits) return retry_later(id), Result<void>();
 

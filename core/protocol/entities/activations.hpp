@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -43,6 +44,8 @@ class Activations {
   Result<void> activate(const CallRequest& cause, Time until);
   /// on_entity_ready() follows soon.
   void retry_later(const std::string& id);
+  /// An entity whose doorbell has waited for room, and must be rung now. Take them all before each tick().
+  std::optional<std::string> next_doorbell() { return limits_.next_doorbell(active_.size(), has_room()); }
   /// It is quarantined, or its last start here has failed.
   bool cannot_start(const std::string& id) const;
   /// Few are starting for their messages, so that more may be woken.

@@ -20,6 +20,7 @@ void tick(Parts& hub) {
   hub.quorum.tick();
   hub.registry_sync.tick();
   hub.durables.tick();
+  while (const auto id = hub.activations.next_doorbell()) hub.calls.ring(*id);
   hub.activations.tick();
   hub.store_poll.delayed().tick();
   hub.supervisor.tick();

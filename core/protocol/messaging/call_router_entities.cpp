@@ -76,7 +76,8 @@ void CallRouter::on_stored(const store::Send& send, const store::Send::Answer& a
   for (auto& [flush, until] : sends_.on_stored(send, answer)) route(std::move(flush), until);
 }
 
-/// A doorbell never waits: an activation that starts later reads its inbox anyway, or the poll rings again.
+/// A doorbell is not held here: an activation that starts later reads its inbox anyway, or the poll rings
+/// again. Only the wait for room is different, and ActivationLimits keeps it.
 void CallRouter::route_doorbell(CallRequest&& doorbell) {
   const auto until = ctx_.now + kCastPatience;
   const auto* child = registry_.winner(doorbell.id);
