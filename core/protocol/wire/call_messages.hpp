@@ -33,7 +33,7 @@ struct CallNumber {
   bool strict = false;        ///< again, and only for a child that handles it once
   bool begun = false;         ///< an activation has handled it and ended; its last save may have come through
   bool idempotent = false;    ///< CallOptions::retry: a handler that was lost half done may run again
-  bool is_suspect = false;    ///< a cast that has shared a failed save, and now gets its own; not on the wire
+  bool is_suspect = false;    ///< it has shared a failed save, and now gets its own; not on the wire
   friend bool operator==(const CallNumber&, const CallNumber&) = default;
 };
 

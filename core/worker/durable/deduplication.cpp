@@ -144,15 +144,21 @@ void Deduplication::forget_saved() {
                  std::ranges::upper_bound(unsaved_, saves_.done(), {}, &UnsavedMessage::revision));
 }
 
-bool Deduplication::spare_casts(std::uint64_t revision) {
+bool Deduplication::spare_messages(std::uint64_t revision, bool has_other_work) {
+  std::vector<UnsavedMessage*> in_save;
+  const auto collect = [&](UnsavedMessage& one) {
+    if (one.revision == revision && one.run != 0) in_save.push_back(&one);
+  };
+  std::ranges::for_each(unsaved_, collect);
+  for (auto& [call, one] : joined_) collect(one);
+  const bool is_shared = has_other_work || in_save.size() > 1;
   bool has_spared = false;
-  for (auto& one : unsaved_) {
-    if (one.revision != revision || one.run == 0 || one.reply) continue;
-    if (!one.message.number || one.message.is_suspect()) continue;
-    protocol::CallNumber number = *one.message.number;
+  for (auto* one : in_save) {
+    if (!one->message.number || one->message.is_suspect() || (one->reply && !is_shared)) continue;
+    protocol::CallNumber number = *one->message.number;
     number.is_suspect = has_spared = true;
-    one.message.number = boxed(number);
-    one.run = 0;
+    one->message.number = boxed(number);
+    one->run = 0;
   }
   return has_spared;
 }

@@ -60,9 +60,9 @@ class Deduplication {
   }
   std::size_t unsaved() const { return unsaved_.size(); }
   void forget_saved();
-  /// This save has failed, and nobody would retry its casts. So each is handled again, with a save of its
-  /// own. False: it has none that could be innocent.
-  bool spare_casts(std::uint64_t revision);
+  /// This save has failed, and any of its messages may be innocent. So each is handled again, with a save of
+  /// its own. A call that was the only work of the save is not spared. False: no message is spared.
+  bool spare_messages(std::uint64_t revision, bool has_other_work);
   std::vector<UnsavedMessage> take_unsaved(const std::function<bool(const UnsavedMessage&)>& wanted);
 
  private:

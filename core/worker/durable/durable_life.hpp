@@ -214,6 +214,7 @@ class DurableLife {
   bool starting_ = false;                      ///< its code runs without a message
   std::uint64_t first_progress_ = UINT64_MAX;  ///< the revision that covers its first handler
   std::uint64_t last_resumption_ = 0;  ///< the revision that covers the last code of a suspended handler
+  std::uint64_t last_other_work_ = 0;  ///< the same for a timer, continuation, sent message or reminder
   std::uint64_t save_of_suspect_ = 0;  ///< the revision that no further message may share
   std::uint64_t saved_state_ = 0;      ///< a hash of the state in the last save
   Left left_{};

@@ -19,7 +19,7 @@ void DurableLife::on_own_end() {
     transactions_->inbox.fail("its receiver ends before it takes a message");
 }
 
-/// If the state cannot be saved, all calls of that save fail: they would cause that again.
+/// If the state cannot be saved, a message fails only if it had that save to itself.
 void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error error) {
   if (phase_ == DurablePhase::failed) return;
   enter(DurablePhase::failed);
@@ -39,7 +39,8 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
   if (const auto to = is_answer ? handlers.find(culprit)->reply_to : nullptr)
     answered = {transactions_->inbox.head().message, transactions_->stamp(answer_message(*to, error)), ring};
   const bool is_sent = answered || blame_sent_message(culprit, why);
-  const bool has_suspects = unsavable_ && messages.spare_casts(failed_save);
+  const bool has_suspects =
+      unsavable_ && messages.spare_messages(failed_save, last_other_work_ >= failed_save);
   if (culprit != 0 || unsavable_) first_progress_ = 0;
   if (saves.is_entity() && !has_made_progress() && !transactions_->inbox.blame_taken(why)) on_own_end();
   auto failed = messages.take_unsaved([&](const UnsavedMessage& one) {

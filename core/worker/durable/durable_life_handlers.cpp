@@ -71,7 +71,10 @@ void DurableLife::begin(HandlerRun& run) {
   run.deadline = run.message->until;
   if (run.is_suspect()) save_of_suspect_ = saves.due();
   handlers.begin(run);
-  if (run.is_from_store()) saves.change();
+  if (run.is_from_store()) {
+    saves.change();
+    last_other_work_ = saves.due();
+  }
   if (run.way == HandlerRun::Way::sent) transactions_->inbox.begin(run.number);
   if (run.way == HandlerRun::Way::reminder) reminders.begin(run);
   first_progress_ = std::min(first_progress_, saves.due());
@@ -79,6 +82,7 @@ void DurableLife::begin(HandlerRun& run) {
 
 std::uint64_t DurableLife::resume(std::uint64_t number) {
   saves.suspect_change();
+  if (!handlers.is_transaction(number)) last_other_work_ = saves.due();
   const auto* present = handlers.present();  // it may have answered before it returns
   if (handlers.find(number) == nullptr) return present != nullptr && present->number == number ? number : 0;
   handlers.note_other_work(number);
@@ -135,7 +139,9 @@ bool DurableLife::starts_blocking_at_once() const {
 
 bool DurableLife::admit_effect() {
   auto* const run = handlers.present();
-  return (run == nullptr || messages.admit_effect(*run)) && !saves.is_passive();
+  const bool is_admitted = run == nullptr || messages.admit_effect(*run);
+  if (run != nullptr && run->is_suspect()) save_of_suspect_ = saves.due();  // a const handler had no save yet
+  return is_admitted && !saves.is_passive();
 }
 
 std::string DurableLife::call_id() {
