@@ -17,6 +17,7 @@ namespace state {
 namespace {
 
 constexpr std::string_view kDropsAll = "*";
+constexpr std::string_view kMark = "ph.bare_value";  // see with_mark()
 
 thread_local const detail::StateDoubts* doubts = nullptr;
 
@@ -46,7 +47,8 @@ void pack_reviewed(msgpack::packer<Sink>& out, const Object& stored, ShapeOf of)
     return shape_at_key(shape, pair.key) == nullptr;
   };
   const auto is_kept = [&](const msgpack::object_kv& pair) {
-    return !is_unknown(pair) || !detail::has_field(shape.dropped, name_in(pair.key));
+    const auto name = name_in(pair.key);
+    return !is_unknown(pair) || (name != kMark && !detail::has_field(shape.dropped, name));
   };
   const auto& map = stored.via.map;
   const auto* stray =
@@ -72,17 +74,27 @@ bool begins_with_first_field(std::string_view stored, const Shape& record) {
          stored.substr(2).starts_with(name);
 }
 
+/// Whether a map must have the fields of a struct to be taken for it.
+enum class Names : bool { ignored, compared };
+
+bool may_be(const Object& value, ShapeOf of, Names names = Names::ignored);
+
+bool map_may_be(const msgpack::object_map& map, const Shape& shape, Names names) {
+  if (shape.kind != Shape::Kind::map && shape.kind != Shape::Kind::record) return false;
+  if (shape.kind == Shape::Kind::record && names == Names::ignored) return true;
+  const auto is_known = [&](const auto& pair) { return shape_at_key(shape, pair.key) != nullptr; };
+  const auto fits = [&](const auto& pair) { return may_be(pair.val, shape_at_key(shape, pair.key), names); };
+  return map.size == 0 ||
+         (std::any_of(begin(map), end(map), is_known) && std::all_of(begin(map), end(map), fits));
+}
+
 /// By its structure alone.
-bool may_be(const Object& value, ShapeOf of) {
+bool may_be(const Object& value, ShapeOf of, Names names) {
   using Kind = Shape::Kind;
   const auto shape = value_shape(of);
   if (shape.kind == Kind::any || shape.kind == Kind::removed) return true;
   if (value.is_nil()) return of().kind == Kind::optional;
-  if (value.type == msgpack::type::MAP)
-    return shape.kind == Kind::record ||
-           (shape.kind == Kind::map &&
-            std::all_of(begin(value.via.map), end(value.via.map),
-                        [&](const auto& pair) { return may_be(pair.val, shape.parts[1]); }));
+  if (value.type == msgpack::type::MAP) return map_may_be(value.via.map, shape, names);
   const bool is_text = value.type == msgpack::type::STR || value.type == msgpack::type::BIN;
   if (value.type != msgpack::type::ARRAY)
     return shape.kind < Kind::list &&
@@ -91,25 +103,54 @@ bool may_be(const Object& value, ShapeOf of) {
   if (shape.kind == Kind::map) return array.size == 2 && name_in(array.ptr[0]) == detail::kTableLabel;
   if (shape.kind < Kind::list || (shape.kind == Kind::record && array.size == 0)) return false;
   for (std::uint32_t at = 0; at < array.size; ++at)
-    if (!may_be(array.ptr[at], shape_of_element(shape, array, at))) return false;
+    if (!may_be(array.ptr[at], shape_of_element(shape, array, at), names)) return false;
   return true;
+}
+
+/// Of a map that has the name of the bare value as a key. If both readings fit, it is the struct.
+bool is_bare_despite_key(const Object& stored, ShapeOf of, ShapeOf field) {
+  const auto record = value_shape(of);
+  const auto& map = stored.via.map;
+  const auto is_mark = [](const auto& pair) { return name_in(pair.key) == kMark; };
+  if (std::any_of(begin(map), end(map), is_mark) || !may_be(stored, field, Names::compared)) return false;
+  if (!may_be(stored, of, Names::compared)) return true;
+  const auto is_stray = [&](const auto& pair) {
+    return shape_at_key(record, pair.key) == nullptr && !detail::has_field(record.dropped, name_in(pair.key));
+  };
+  if (doubts != nullptr && std::any_of(begin(map), end(map), is_stray))
+    doubts->report(
+        record.name,
+        fmt::format(
+            "a stored map is loaded as {}, because it has the key '{}', though it may be a bare value",
+            record.name, record.bare_value));
+  return false;
 }
 
 /// A struct that moved before its class declared the bare value has no names.
 bool is_bare_value(const Object& stored, ShapeOf of) {
   const auto record = value_shape(of);
-  const bool fits_field = may_be(stored, record.parts[field_index(record, record.bare_value)]);
-  if (stored.type != msgpack::type::MAP) return fits_field || !may_be(stored, of);
-  if (field_in(stored, record, record.bare_value) != nullptr) return false;
+  const auto field = record.parts[field_index(record, record.bare_value)];
+  if (stored.type != msgpack::type::MAP) return may_be(stored, field) || !may_be(stored, of);
+  if (field_in(stored, record, record.bare_value) != nullptr) return is_bare_despite_key(stored, of, field);
   const auto* known = std::find_if(begin(stored.via.map), end(stored.via.map), [&](const auto& pair) {
     return shape_at_key(record, pair.key) != nullptr;
   });
   if (known == end(stored.via.map)) return true;
+  const bool fits_field = may_be(stored, field);
   if (fits_field && doubts != nullptr)
     doubts->report(record.name,
                    fmt::format("a stored map is loaded into '{}' as a bare value, though {} is a field of {}",
                                record.bare_value, quoted_name(name_in(known->key)), record.name));
   return fits_field;
+}
+
+/// Only a map of maps or of structs could read a struct that has such a map as a field.
+bool needs_mark(const Shape& record) {
+  if (record.bare_value.empty()) return false;
+  const auto field = value_shape(record.parts[field_index(record, record.bare_value)]);
+  if (field.kind != Shape::Kind::map) return false;
+  const auto value = value_shape(field.parts[1]).kind;
+  return value == Shape::Kind::map || value == Shape::Kind::record;
 }
 
 void collect_tables(const Object& value, std::set<std::uint32_t>& tables) {
@@ -142,6 +183,20 @@ Bytes reviewed(std::string_view stored, ShapeOf shape) {
   msgpack::packer<Sink> out(sink);
   pack_reviewed(out, detail::Unpacked(stored).get(), shape);
   return std::move(sink.out);
+}
+
+Bytes with_mark(Bytes saved, ShapeOf shape) {
+  const auto record = value_shape(shape);
+  if (!needs_mark(record)) return saved;
+  const auto byte = [&](std::size_t at) -> std::uint32_t { return static_cast<unsigned char>(saved[at]); };
+  const bool is_long = byte(0) == 0xdeU;
+  if (!is_long && (byte(0) & 0xf0U) != 0x80U) return saved;  // an empty optional
+  Sink header;
+  msgpack::packer<Sink>(header).pack_map((is_long ? byte(1) << 8U | byte(2) : byte(0) & 0x0fU) + 1);
+  saved.replace(0, is_long ? 3 : 1, header.out);
+  Sink out{std::move(saved)};
+  msgpack::packer<Sink>(out).pack(kMark).pack(record.bare_value);
+  return std::move(out.out);
 }
 
 std::optional<Bytes> fit_stored_list(std::string_view stored, ShapeOf shape) {

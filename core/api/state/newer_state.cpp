@@ -356,10 +356,10 @@ bool detail::StateAccess::has_names(ShapeOf shape, std::string_view stored) {
 
 Bytes detail::StateAccess::complete(Worker& worker, ShapeOf shape, Bytes saved, bool is_named) {
   auto* newer = worker.newer_.get();
-  if (newer == nullptr || newer->is_named != is_named) return saved;
+  if (newer == nullptr || newer->is_named != is_named) return state::with_mark(std::move(saved), shape);
   newer->all = state::completed(newer->all, newer->understood, saved, shape, true);
   newer->understood = std::move(saved);
-  return newer->all;
+  return state::with_mark(newer->all, shape);
 }
 
 bool detail::NewerEntries::add(Row row) {

@@ -1,15 +1,18 @@
 // A stored state meets a class with other fields.
 #include <doctest/doctest.h>
 
+#include <array>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "core/protocol/context.hpp"
 #include "tests/support/state_keeper.hpp"
 
 namespace changed_state_test {
 
 using namespace processhub;
+using protocol::Rng;
 using test::Kept;
 using Seats = std::map<std::string, int>;
 
@@ -27,7 +30,57 @@ struct RenamedLine { std::string sku{}; int amount = 0; PROCESSHUB_FIELDS(sku, a
 struct ShortLine { std::string sku{}; PROCESSHUB_FIELDS(sku) };
 template <class L>
 struct Cart { std::map<int, std::vector<L>> lines{}; PROCESSHUB_FIELDS(lines) };
+template <class Value>
+struct OnlyField { Value value{}; static constexpr auto ph_bare_value = "value"; PROCESSHUB_FIELDS(value) };
+template <class Value>
+struct Undeclared { Value value{}; PROCESSHUB_FIELDS(value) };
+struct Shelf { Seats seats{}; PROCESSHUB_FIELDS(seats) };
 // clang-format on
+
+template <class Value>
+using ByName = std::map<std::string, Value>;
+
+void draw(Rng& rng, int& number) { number = static_cast<int>(rng.below(3)); }
+/// The texts are the names of fields, so that keys collide with them.
+void draw(Rng& rng, std::string& text) {
+  constexpr std::array kTexts{"value", "visits", "seats", "sku", "opera"};
+  text = kTexts.at(rng.below(kTexts.size()));
+}
+void draw(Rng& rng, Line& line) { draw(rng, line.sku), draw(rng, line.count); }
+void draw(Rng& rng, std::vector<int>& list) { list.assign(rng.below(3), 1); }
+void draw(Rng& rng, Shelf& shelf);
+template <class Value>
+void draw(Rng& rng, ByName<Value>& map) {
+  for (auto left = rng.below(3) + 1; left > 0; --left) {
+    std::string key;
+    draw(rng, key);
+    draw(rng, map[key]);
+  }
+}
+void draw(Rng& rng, Shelf& shelf) { draw(rng, shelf.seats); }
+
+/// An upgrade loads all of the value, and a rollback is refused. The struct loads with or without its mark.
+template <class Value, template <class> class Struct>
+void check_upgrade_and_rollback(Rng& rng) {
+  Value value{};
+  draw(rng, value);
+  CAPTURE(detail::full_type_name<Struct<Value>>());
+  Kept<Struct<Value>> upgraded(encode_named(value));
+  REQUIRE(encode(upgraded.state().value) == encode(value));
+  if (rng.below(5) == 0) upgraded.state().value = value = {};
+  for (const auto& stored : {upgraded.record(), upgraded.handed_over(), encode_named(upgraded.state())}) {
+    Kept<Struct<Value>> again(stored);
+    REQUIRE(encode(again.state().value) == encode(value));
+    REQUIRE(Kept<Struct<Value>>(again.record()).record() == again.record());
+  }
+  REQUIRE_THROWS(Kept<Value>(upgraded.record()));
+}
+
+template <class... Values>
+void check_upgrades_and_rollbacks(Rng& rng) {
+  (check_upgrade_and_rollback<Values, Wrapper>(rng), ...);
+  (check_upgrade_and_rollback<Values, OnlyField>(rng), ...);
+}
 
 template <class Value>
 void check_wrapped(const Value& value) {
@@ -63,6 +116,31 @@ TEST_CASE("changed state: a bare value of each kind is loaded into its field, on
   check_wrapped(Seats());
   check_wrapped(std::vector{1, 2});
   check_wrapped(std::vector<Line>{{"tea", 1}});
+}
+
+TEST_CASE("changed state: a bare map may have the name of its field as a key") {
+  check_wrapped(Seats{{"value", 1}, {"vote", 2}});
+}
+
+TEST_CASE("changed state: generated bare values survive an upgrade, and a rollback is refused") {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    CAPTURE(seed);
+    Rng rng(seed);
+    check_upgrades_and_rollbacks<Seats, ByName<std::string>, ByName<std::vector<int>>, ByName<Seats>,
+                                 ByName<Line>, ByName<Shelf>>(rng);
+  }
+}
+
+TEST_CASE("changed state: a map that fits both the struct and its bare value is the struct, with a warning") {
+  using State = OnlyField<ByName<Seats>>;
+  const auto stored = encode(ByName<Seats>{{"opera", {{"ada", 1}}}, {"value", {}}});
+  CHECK(Kept<State>(stored).state().value.empty());
+  CHECK(warnings_about<State>(stored).at(0).ends_with("though it may be a bare value"));
+}
+
+TEST_CASE("changed state: the mark of a bare value goes with its declaration") {
+  const auto stored = Kept<OnlyField<ByName<Line>>>(encode(ByName<Line>())).record();
+  CHECK(Kept<Undeclared<ByName<Line>>>(stored).record() == encode_named(Undeclared<ByName<Line>>{}));
 }
 
 TEST_CASE("changed state: dropped fields are not saved again") {
