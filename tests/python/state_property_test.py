@@ -13,11 +13,13 @@ from decimal import Decimal
 from uuid import UUID
 
 import numpy
-from hypothesis import HealthCheck, configuration, given, settings
+from hypothesis import HealthCheck, assume, configuration, given, settings
 from hypothesis import strategies as st
 from hypothesis.extra import numpy as numpy_st
 
-from state_support import Keeper, typed
+from state_support import Keeper, saved, typed, wrapper
+from processhub import register_codec
+from processhub.encoding import decode
 from processhub.state_forms import pack
 
 CACHE = tempfile.TemporaryDirectory()  # Hypothesis would write its tables into the working directory
@@ -37,6 +39,17 @@ class Colour(enum.Enum):
 class Size(enum.IntEnum):
     SMALL = 0
     LARGE = 1
+
+
+@dataclasses.dataclass(frozen=True)
+class Weight:
+    grams: int
+
+
+class Parcel(Weight, enum.Enum):
+    """Its members are dataclasses, but are stored as those of an enum."""
+
+    LETTER = 20
 
 
 class Kind(typing.NamedTuple):
@@ -59,6 +72,7 @@ HASHABLE_LEAVES = [
     Kind(typing.Literal['a', Size.LARGE], st.sampled_from(['a', Size.LARGE])),
     Kind(typing.NewType('Name', str), TEXTS),
     Kind(Colour, st.sampled_from(Colour)), Kind(Size, st.sampled_from(Size)),
+    Kind(Parcel, st.sampled_from(Parcel)),
     Kind(datetime, st.datetimes(timezones=ZONES)), Kind(date, st.dates()), Kind(UUID, st.uuids()),
     Kind(Decimal, st.decimals(allow_nan=False)), Kind(numpy.int8, st.integers(-128, 127).map(numpy.int8)),
     Kind(numpy.float32, st.floats(width=32, allow_nan=False).map(numpy.float32))]
@@ -121,6 +135,18 @@ def dataclass(kinds, frozen, slots, has_post_init):
     return Kind(base, instances(base, kinds[:-1]) | instances(derived, kinds))
 
 
+def with_codec(kind: Kind, declared: dict[str, str]) -> Kind:
+    """A dataclass that is stored as the value of its field."""
+    cls = dataclasses.make_dataclass(f'Coded{next(NUMBERS)}', fields([kind]), frozen=True, namespace=declared)
+    register_codec(cls, encode=lambda value: value.a, decode=cls, hint=kind.hint)
+    return Kind(cls, kind.values.filter(lambda value: value is not None).map(cls))
+
+
+def declaring(kinds: list[Kind], declared: dict[str, str]) -> Kind:
+    cls = dataclasses.make_dataclass(f'Root{next(NUMBERS)}', fields(kinds), namespace=declared)
+    return Kind(cls, instances(cls, kinds))
+
+
 def composites(inner, frozen):
     some = st.lists(inner, min_size=1, max_size=3)
     return st.one_of(st.lists(inner, min_size=2, max_size=3).map(union),
@@ -139,6 +165,11 @@ KINDS = st.recursive(
         st.builds(mapping, st.sampled_from([dict, collections.OrderedDict]), HASHABLE, inner)),
     max_leaves=5)
 UNIONS = st.lists(KINDS, min_size=2, max_size=4).map(union)
+DECLARATIONS = st.sampled_from([{}, {'ph_bare_value': 'a'}, {'ph_dropped': '*'}])
+ROOTS = st.one_of(KINDS, UNIONS, st.builds(with_codec, KINDS, DECLARATIONS),
+                  st.builds(declaring, st.lists(KINDS, min_size=1, max_size=3), DECLARATIONS))
+FIELD_NAMES = Kind(str, st.sampled_from(['value', 'visits', 'a']))
+BARE_VALUES = KINDS | st.builds(mapping, st.just(dict), st.just(FIELD_NAMES), KINDS)
 
 
 class PropertyTest(unittest.TestCase):
@@ -170,6 +201,42 @@ class PropertyTest(unittest.TestCase):
                 self.assertEqual(without_types(loaded), without_types(values))
         else:
             self.assertEqual(typed(loaded), typed(values))
+
+    @SETTINGS
+    @given(ROOTS, st.data())
+    def test_a_whole_state_is_loaded_unchanged(self, kind: Kind, data: st.DataObject) -> None:
+        value = data.draw(kind.values)
+        self.assertEqual(typed(Keeper(kind.hint).load(saved(kind.hint, value))), typed(value))
+
+    @SETTINGS
+    @given(BARE_VALUES, st.data())
+    def test_a_bare_value_survives_an_upgrade(self, kind: Kind, data: st.DataObject) -> None:
+        value, cls = data.draw(kind.values), wrapper(kind.hint)
+        stored = saved(kind.hint, value)
+        form = decode(stored)
+        assume(form is not None)
+        if isinstance(form, dict) and 'value' in form:  # a struct of release 0.4 may have this form too
+            assume(not reads_as(kind.hint, form['value']))
+        self.assertEqual(typed(Keeper(cls).load(stored)), typed(cls(value)))
+
+    @SETTINGS
+    @given(BARE_VALUES, st.data())
+    def test_a_struct_is_loaded_only_by_its_class(self, kind: Kind, data: st.DataObject) -> None:
+        cls = wrapper(kind.hint)
+        state = cls(data.draw(kind.values), 1)
+        as_in_release_0_4 = pack(Keeper().type.codecs.of(cls).write(state))
+        for stored in saved(cls, state), as_in_release_0_4:
+            self.assertEqual(typed(Keeper(cls).load(stored)), typed(state))
+        for old in Keeper(kind.hint if typing.get_origin(kind.hint) is dict else dict), Keeper(initial={}):
+            self.assertRaises(ValueError, old.load, saved(cls, state))
+
+
+def reads_as(hint: typing.Any, form: typing.Any) -> bool:
+    try:
+        Keeper(hint).load(pack(form))
+    except ValueError:
+        return False
+    return True
 
 
 def fits(hint, values):

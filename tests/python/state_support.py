@@ -34,6 +34,12 @@ def reloaded(hint, value):
     return Keeper(hint).load(saved(hint, value))
 
 
+def wrapper(hint: object) -> type:
+    """The dataclass that replaces a state of this hint."""
+    return dataclasses.make_dataclass('State', [('value', hint), ('visits', int, 0)],
+                                      namespace={'ph_bare_value': 'value'})
+
+
 def typed(value):
     """Equal for two values only if they are equal and have the same types at every depth."""
     if dataclasses.is_dataclass(value):

@@ -7,8 +7,9 @@ from typing import NamedTuple, TypedDict
 
 from msgpack import packb, unpackb
 
-from state_support import Keeper, saved, typed
+from state_support import Keeper, saved, typed, wrapper
 from support import HERE
+from processhub import register_codec
 from processhub.binding import Readers
 from processhub.encoding import decode
 from processhub.restoring import Snapshot
@@ -145,14 +146,55 @@ class ChangedClassTest(unittest.TestCase):
 
     def test_a_bare_value_is_loaded_into_its_field_once(self):
         for hint, value in (int, 5), (dict[str, int], {'opera': 5, 'visits': 1}), (list[int], [1, 2]):
-            cls = make_dataclass('State', [('value', hint), ('visits', int, 0)],
-                                 namespace={'ph_bare_value': 'value'})
+            cls = wrapper(hint)
             keeper = Keeper(cls)
             keeper.load(packb(value)).visits = 2
             self.assertEqual(Keeper(cls).load(keeper.save()), cls(value, 2))
 
+    def test_a_bare_map_may_have_the_name_of_its_field_as_a_key(self):
+        for item in 1, [1], {'ada': 1}:
+            hint = dict[str, dict[str, int] if item == {'ada': 1} else type(item)]
+            for value in {'value': item}, {'value': item, 'vote': item}:
+                self.assertEqual(Keeper(wrapper(hint)).load(packb(value)).value, value)
+
+    def test_a_map_that_fits_both_readings_is_the_struct_with_a_warning(self):
+        keeper = Keeper(wrapper(dict))
+        self.assertEqual(keeper.load(packb({'value': {'ada': 1}, 'visits': None})).value, {'ada': 1})
+        self.assertEqual(keeper.type.warnings, [])
+        self.assertEqual(keeper.load(packb({'value': {'ada': 1}, 'visits': 0, 'vote': 2})).value, {'ada': 1})
+        self.assertIn('though it may be a bare value', keeper.type.warnings[0])
+
+    def test_the_class_of_the_bare_value_refuses_the_struct(self):
+        cls = wrapper(dict[str, int])
+        for state in cls({'hamlet': 5}), make_dataclass('Subclass', [], bases=(cls,))({'hamlet': 5}):
+            for old in Keeper(initial={}), Keeper(dict[str, int]):
+                self.assertRaisesRegex(ValueError, 'struct of a later version', old.load, saved(cls, state))
+
+    def test_a_later_class_needs_no_declaration_and_an_earlier_one_keeps_its_fields(self):
+        later = make_dataclass('Later', [('value', int), ('visits', int), ('note', str, 'a')])
+        cls = wrapper(int)
+        stored = saved(cls, cls(5, 1))
+        for hint in later, later | list[int]:
+            self.assertEqual(Keeper(hint).load(stored), later(5, 1))
+        keeper = Keeper(cls)
+        keeper.state = replace(keeper.load(saved(later, later(5, 1, 'b'))), visits=2)
+        self.assertEqual(Keeper(later).load(keeper.save()), later(5, 2, 'b'))
+
+    def test_a_codec_decides_the_form_of_a_whole_state(self):
+        for declared in {}, {'ph_dropped': '*'}, {'ph_bare_value': 'pieces'}:
+            cls = make_dataclass('Board', [('pieces', dict)], namespace=declared)
+            register_codec(cls, encode=lambda board: board.pieces, decode=cls, hint=dict[str, str])
+            board = cls({'a2': 'pawn'})
+            self.assertEqual(Keeper(initial=cls({})).load(saved(cls, board)), board)
+
+    def test_a_bare_value_that_the_codec_refuses_is_loaded_into_its_field(self):
+        cls = wrapper(int)
+        register_codec(cls, encode=vars, decode=lambda fields: cls(**fields))
+        self.assertEqual(Keeper(cls).load(packb(5)), cls(5))
+
     def test_dropped_fields_are_not_saved_again(self):
-        for dropped, stored in ('*', {'opera': 5}), ('a, b', {'total': 7, 'a': 1, 'b': 2}):
+        for dropped, stored in (('*', {'opera': 5}), (('*',), 5), ('a, b', {'total': 7, 'a': 1, 'b': 2}),
+                                (('a', 'b'), {'total': 7, 'a': 1, 'b': 2})):
             keeper = Keeper(make_dataclass('State', [('total', int, 7)], namespace={'ph_dropped': dropped}))
             keeper.load(packb(stored))
             self.assertEqual(unpackb(keeper.save()), {'total': 7})

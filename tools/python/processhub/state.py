@@ -1,6 +1,7 @@
 """Saves, loads and restores `self.state` of a worker: docs/reference/python-types.md."""
 
 import contextlib
+import copy
 import dataclasses
 import sys
 from types import NoneType
@@ -50,8 +51,15 @@ class StateType:
 
     def root_class(self, cls: Any) -> RootClass:
         if cls not in self._root_classes:
-            self._root_classes[cls] = RootClass(cls, self.warn)
+            self._root_classes[cls] = RootClass(cls, self.warn, self._reads)
         return self._root_classes[cls]
+
+    def _reads(self, form: Any, hint: Any) -> bool:
+        for codecs in self.codecs, self.converting:
+            with contextlib.suppress(Misfit, TypeError):
+                codecs.of(hint).read(copy.deepcopy(form))  # a constructor may change what it gets
+                return True
+        return False
 
     def warn(self, text: str, kind: Any = None) -> None:
         if (kind or text) not in self._warned:
@@ -68,10 +76,11 @@ class State:
 
     def __init__(self, shared: StateType, worker: Any) -> None:
         self._shared, self._initial = shared, type(getattr(worker, 'state', None))
-        self._codec, self._converting = shared.annotated or (shared.codecs.of_initial(self._initial),
-                                                             shared.converting.of_initial(self._initial))
+        codecs = shared.annotated or (shared.codecs.of_initial(self._initial),
+                                      shared.converting.of_initial(self._initial))
+        self._root = shared.root_class(codecs[0].cls)
+        self._codec, self._converting = map(self._root.marking, codecs)
         self._unknown = shared.codecs.unknown
-        self._root = shared.root_class(self._codec.cls)
         self._newer: tuple[Any, Any] | None = None  # the last form, with and without unknown fields
         self._loaded: UnknownFields = {}  # the objects that had them
 

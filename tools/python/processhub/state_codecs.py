@@ -22,6 +22,7 @@ from processhub.encoding import _hashable
 from processhub.state_forms import PLAIN, SCALARS, Converted, Key, StateCodec, Writer
 from processhub.state_records import Family, Record, UnknownFields
 from processhub.state_unions import Union
+from processhub.state_versions import is_stored_by_fields
 from processhub.times import _encode_time
 
 
@@ -278,7 +279,7 @@ class StateCodecs:
             return PLAIN
         if len(codecs) == 1:
             return codecs[0]
-        classes = [one for one in hints if is_record(one) and not codec_of(one)]
+        classes = [one for one in hints if is_stored_by_fields(one)]
         return Union(hints, codecs, self._readers, Family(classes, self._record)).codec()
 
     def _of_class(self, cls: type) -> StateCodec:

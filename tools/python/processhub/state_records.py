@@ -10,7 +10,7 @@ from typing import Any, Callable, Iterator
 from processhub.binding import Misfit, _by_label, _expected, _quote, fields_of, is_named_tuple
 from processhub.encoding import decode
 from processhub.state_forms import PLAIN, TAG, StateCodec, pack, tagged
-from processhub.state_versions import dropped_fields
+from processhub.state_versions import MARK, dropped_fields
 
 # By the id of a loaded object: the object, which keeps the id in use, and the stored fields that its class
 # does not have. Readers add entries, and writers append these fields.
@@ -31,7 +31,7 @@ class Record:
         # __post_init__ may set other attributes, and sets them again in a loaded object.
         self._checks_attributes = cls.__dictoffset__ and not (self._has_post_init and self.can_construct)
         self._has_reported_constructor = False
-        self._skipped = dropped_fields(cls) | {TAG}
+        self._skipped = dropped_fields(cls) | {TAG, MARK}
         self._hinted: dict[str, StateCodec] = {}
         self._writers: list[tuple[str, Callable[[Any], Any]]] = []
 
