@@ -12,7 +12,8 @@ The lines of promises.txt:
       tests/PATH           a test that is a file, such as a scenario or a program
 
 A NAME is a rule of the auditor, an invariant of the simulator, or `no_promise` for a passage that only
-introduces others or states a limit. Prints what is wrong and exits 1 if anything is.
+introduces others or states a limit. All quoted text in the auditor's comments must be in the manual. Prints
+what is wrong and exits 1 if anything is.
 """
 
 import re
@@ -24,6 +25,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'suite'))
 import cases  # noqa: E402
 
 TABLE = 'tests/checks/promises.txt'
+AUDITOR = 'tools/hub-sim/programs/audit'
 PAGES = ['docs/concepts/guarantees.md', 'docs/reference/failures.md', 'docs/concepts/handlers.md',
          'docs/reference/transactions.md']
 FENCE = re.compile(r'^```.*?^```$', re.MULTILINE | re.DOTALL)
@@ -120,9 +122,25 @@ def mistakes_of_phrases(root, entries):
             yield f'{page}:{line}: {TABLE} has no entry for "{text[:60]}"'
 
 
+def plain(text):
+    """Without links, emphasis and line breaks."""
+    return ' '.join(re.sub(r'\[([^]]*)]\([^)]*\)', r'\1', text).replace('*', '').split())
+
+
+def mistakes_of_quotes(root):
+    pages = [page for page in (root / 'docs').rglob('*.md') if page.parent.name != 'internals']
+    manual = plain(' '.join(map(cases.text_of, pages)))
+    for file in sorted((root / AUDITOR).iterdir()):
+        comments = [one.lstrip('/') for one in TOKEN.findall(cases.text_of(file)) if one.startswith('//')]
+        for quote in re.findall(r'"([^"]*)"', plain(' '.join(comments))):
+            if quote not in manual:
+                yield f'{AUDITOR}/{file.name}: the manual does not say "{quote}"'
+
+
 def main(root):
     entries = read_entries(cases.text_of(root / TABLE))
-    wrong = [*mistakes_of_phrases(root, entries), *mistakes_of_names(root, entries)]
+    wrong = [*mistakes_of_phrases(root, entries), *mistakes_of_names(root, entries),
+             *mistakes_of_quotes(root)]
     print('\n'.join(wrong) or f'{len(entries)} entries')
     return 1 if wrong else 0
 

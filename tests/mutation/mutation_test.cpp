@@ -138,6 +138,8 @@ const std::vector<Mutant> kMutants{
     {Mutation::keeps_identity_at_gates, "keeps_identity_at_gates", 3000, nullptr, play_program},
     {Mutation::shadows_stored_entities, "shadows_stored_entities", 3000, nullptr, play_program},
     {Mutation::drops_untaken_signals, "drops_untaken_signals", 3000, nullptr, play_program},
+    {Mutation::index_keeps_cancel, "index_keeps_cancel", 3000, nullptr, play_program},
+    {Mutation::erases_before_repeats, "erases_before_repeats", 3000, nullptr, play_program},
     {Mutation::forgets_open_runs, "forgets_open_runs", 400, nullptr, play_workflows},
     {Mutation::replays_newer_version, "replays_newer_version", 400, nullptr, play_workflows},
     {Mutation::registry_file_removes_all, "registry_file_removes_all", 40, nullptr, play_restarts},

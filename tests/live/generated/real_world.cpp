@@ -317,9 +317,16 @@ class RealWorld final : public World {
   std::optional<Client> client_{};
 };
 
+/// Only the simulated store rejects them.
+void drop_rejected_saves(Step& script) {
+  std::erase_if(script.body, [](const Step& step) { return step.is("spoil"); });
+  std::ranges::for_each(script.body, drop_rejected_saves);
+}
+
 }  // namespace
 
 Program for_real_nodes(Program program) {
+  drop_rejected_saves(program.root);
   for (auto& step : program.root.body) {
     if (step.text("executor") == "process") step.options.erase("executor");
     step.options.erase("user");

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "tools/hub-sim/programs/audit/auditor.hpp"
+#include "tools/hub-sim/programs/crowd.hpp"
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
 #include "tools/hub-sim/programs/workflow_player.hpp"
 
@@ -23,6 +24,8 @@ class Player {
     start_members(program_.root.part("cluster").number("old"));
     settle();
     for (const auto& step : program_.root.body) perform(step);
+    if (crowd_) wait(crowd_->aftermath());
+    crowd_.reset();
     world_.end_faults();
     const bool needs_all = !program_.config("partition_tolerance").empty() || is_guided();
     const auto is_silent = [](const Step& step) { return step.is("vanish"); };
@@ -60,6 +63,11 @@ class Player {
   bool is_guided() const { return program_.config("distribution") == "guided"; }
   std::string new_name() { return "n" + std::to_string(names_++); }
   void wait(Duration time) {
+    for (; crowd_ && time >= until_visit_; time -= std::exchange(until_visit_, Crowd::kPeriod)) {
+      world_.run_until([] { return false; }, until_visit_);
+      crowd_->visit(members_);
+    }
+    if (crowd_) until_visit_ -= time;
     world_.run_until([] { return false; }, time);
   }
   void settle() {
@@ -83,6 +91,7 @@ class Player {
         !std::exchange(is_set_up_, true))
       wait(std::chrono::ceil<Duration>(recorder_.slack));
     if (step.is("wait")) return wait(step.delay());
+    if (step.is("crowd")) return crowd_.emplace(step, world_), wait(Crowd::kPeriod);
     if (step.is("join") || members_.empty()) join(step);
     if (step.is("cluster config worker workflow join")) return;
     const auto node = node_of(step);
@@ -209,19 +218,28 @@ class Player {
       left.is_durable = child->spec.durable;
       left.metadata = child->spec.metadata["by"];
     }
+    const auto view = view_of(worker);
     if (left.exists) {
       const auto contents = world_.ask<Contents>(node, id, ReadContents());
       if (!contents) return {ErrorCode::invalid, id + " does not answer: " + contents.error().message};
       left.segments = contents->segments;
       left.table = contents->table;
     }
-    if (!recorder_.workers[worker]->has("view")) return left;
-    const auto [finder, name, query] = detail::find_call_for<SegmentCount>(recorder_.type_of(worker), {});
-    const auto page =
-        world_.ask_raw<ViewPage<SegmentCount>>(node, std::string(finder), std::string(name), query);
-    if (!page) return page.error();
-    if (!page->rows.empty()) left.view = page->rows.front().view.segments;
+    const auto view_after = view_of(worker);
+    if (!view || !view_after) return view ? view_after.error() : view.error();
+    if (*view != *view_after) return {ErrorCode::invalid, "the view of " + id + " keeps changing"};
+    left.view = *view;
     return left;
+  }
+
+  Result<std::optional<std::size_t>> view_of(int worker) {
+    using Count = std::optional<std::size_t>;
+    if (!recorder_.workers[worker]->has("view")) return Count();
+    const auto [finder, name, query] = detail::find_call_for<SegmentCount>(recorder_.type_of(worker), {});
+    const auto page = world_.ask_raw<ViewPage<SegmentCount>>(members_.front(), std::string(finder),
+                                                             std::string(name), query);
+    if (!page) return page.error();
+    return page->rows.empty() ? Count() : Count(page->rows.front().view.segments);
   }
 
   /// Until nothing happens meanwhile. An entity may refuse calls for ten seconds after it has made no
@@ -255,6 +273,8 @@ class Player {
   std::map<std::string, bool> gone_{};  ///< true: it has died
   std::map<std::string, Moment> joined_{};
   const Step* last_keyed_ = nullptr;
+  std::optional<Crowd> crowd_{};
+  Duration until_visit_{};
 };
 
 }  // namespace
@@ -283,8 +303,12 @@ Result<HubConfig> config_of(const Program& program) {
     return {ErrorCode::invalid,
             fmt::format("line {}: {}", program.root.part("config").line, why.substr(why.find(' ') + 1))};
   }
-  config->mailbox_limit = program.root.part("faults").number("mailbox_limit", 100'000);
-  config->mailbox_policy = program.root.part("faults").text("mailbox_policy", "reject");
+  const auto& faults = program.root.part("faults");
+  config->mailbox_limit = faults.number("mailbox_limit", 100'000);
+  config->mailbox_policy = faults.text("mailbox_policy", "reject");
+  config->inbox_limit = faults.number("inbox_limit", 100'000);
+  config->activation_rate = faults.number("activation_rate", 100'000);
+  config->max_state = kMaxState;
   return config;
 }
 

@@ -29,6 +29,11 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
     set_faults(recorder.program.root.part("cluster"));
     if (trace) kit_.impl_->trace.emplace(sim_, trace);
     sim_.observe(*this);
+    sim_.store()->rejects = [](const store::Request& request) {
+      const auto* commit = std::get_if<store::Commit>(&request);
+      return commit != nullptr && std::ranges::count(commit->changes->sent, programs::kRejectedReceiver,
+                                                     &store::Message::receiver) > 0;
+    };
     recorder.lacks_store = [this](std::string_view node) { return without_store_.contains(node); };
     recorder.clock = [this] { return kit_.now(); };
     recorder.write([](programs::History& history, programs::Moment) { history.erasures.emplace(); });
@@ -131,14 +136,15 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
     if (log == nullptr || !log->text.starts_with("erased from the store")) return;
     recorder_.write([&](programs::History& history, programs::Moment now) {
       for (int worker = 0; worker < std::ssize(recorder_.workers); ++worker)
-        if (std::ranges::count(log->ids, recorder_.id_of(worker)) != 0)
+        if (std::ranges::count(log->ids, recorder_.id_of(worker)) != 0 ||
+            log->text.ends_with(fmt::format("of the type '{}'", recorder_.type_of(worker))))
           history.erasures->push_back({worker, log->text, now});
     });
   }
 
   void set_faults(const programs::Step& step) {
     for (const auto& [name, value] : step.options)
-      if (name != "seed" && name != "nodes" && name != "old" && !name.starts_with("mailbox"))
+      if (!programs::Step{name}.is("seed nodes old mailbox_limit mailbox_policy inbox_limit activation_rate"))
         kit_.faults(fmt::format("{}={}", name, value));
   }
 

@@ -28,7 +28,7 @@ const Action* WorkflowPlayer::perform(const Step& step, const std::string& node)
                                         : message_name<Signal>());
   auto body = step.is("signal") ? encode(Signal{action.number}) : encode(BeginFlow());
   if (step.has("sent") && !step.is("result"))
-    body = encode(envelope_of(std::exchange(name, kSendMessage), body, {}));
+    body = encode(envelope_of(std::exchange(name, kSendMessage), body, {.after = step.delay()}));
   world_.call(node, workflow_id(action.worker), name, std::move(body),
               [this, &action](const Result<Bytes>& answer) {
                 recorder_.end(action, answer ? Result<void>() : answer.error());
@@ -52,8 +52,11 @@ bool WorkflowPlayer::retry_lost_steps(const std::string& node) {
 
 /// After faults, a step may wait for an operator.
 std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::string& node) {
+  static const Step kBegin{"begin"};
   for (int round = 0;; ++round) {
+    auto& input = recorder_.begin(kBegin, nullptr, workflow, node);
     const auto output = world_.ask<std::vector<std::string>>(node, workflow_id(workflow), BeginFlow());
+    recorder_.end(input, output ? Result<void>() : output.error());
     if (output) return *output;
     if (round == 8) throw Finding{"workflow_ends", workflow_id(workflow) + ": " + output.error().message};
     retry_lost_steps(node);
@@ -63,11 +66,7 @@ std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::stri
   }
 }
 
-void WorkflowPlayer::finish(const std::string& node) {
-  std::vector<Outcome> outcomes;
-  outcomes.reserve(recorder_.workflows.size());
-  for (int workflow = 0; workflow < std::ssize(recorder_.workflows); ++workflow)
-    outcomes.push_back({output_of(workflow, node)});
+void WorkflowPlayer::await_messages(const std::string& node) {
   const auto is_done = [](const History& history) {
     return std::ranges::all_of(
         history.actions, [](const Action& one) { return !one.step->is(kWorkflowVerbs) || one.is_done(); });
@@ -79,11 +78,21 @@ void WorkflowPlayer::finish(const std::string& node) {
     if (round == 600) throw Finding{"workflow_ends", "a message of a workflow keeps waiting"};
     world_.run_until([] { return false; }, std::chrono::milliseconds(100));
   }
-  for (int workflow = 0; workflow < std::ssize(outcomes); ++workflow) {
-    auto& outcome = outcomes[workflow];
-    const auto posted = world_.ask<std::vector<std::string>>(node, ledger_id(workflow), PostLabel());
-    if (!posted) throw Finding{"workflow_ends", ledger_id(workflow) + ": " + posted.error().message};
-    outcome.posted = *posted;
+}
+
+/// The second round is for an id that was erased meanwhile, and has since got an input or signals.
+void WorkflowPlayer::finish(const std::string& node) {
+  std::vector<std::vector<std::string>> outputs(recorder_.workflows.size());
+  for (int round = 0; round < 2; ++round) {
+    for (int workflow = 0; workflow < std::ssize(outputs); ++workflow)
+      outputs[workflow] = output_of(workflow, node);
+    await_messages(node);
+  }
+  for (int workflow = 0; workflow < std::ssize(outputs); ++workflow) {
+    const auto ledger = world_.ask<Incarnations>(node, ledger_id(workflow), ReadLedger());
+    if (!ledger) throw Finding{"workflow_ends", ledger_id(workflow) + ": " + ledger.error().message};
+    Outcome outcome{*ledger};
+    if (!recorder_.workflows[workflow]->has("keep")) outcome.incarnations[""].path = outputs[workflow];
     outcome.has_dead_input = had_dead_input_.contains(workflow_id(workflow));
     for (const auto& dead : world_.stored_messages(node, true)) {
       if (dead.receiver != workflow_id(workflow)) continue;

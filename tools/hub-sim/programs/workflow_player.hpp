@@ -20,6 +20,7 @@ class WorkflowPlayer {
 
  private:
   std::vector<std::string> output_of(int workflow, const std::string& node);
+  void await_messages(const std::string& node);
   bool retry_lost_steps(const std::string& node);
 
   Recorder& recorder_;

@@ -1,6 +1,7 @@
 // The auditor holds the history of a program to the manual. It predicts no schedule: it asks the witnesses
-// (states, tables, views, receivers, callers and dead letters) what has taken effect. Each rule and each
-// exemption names its source in the manual. Where the product and a rule disagree, the product is wrong.
+// (states, tables, views, receivers, callers and dead letters) what has taken effect. Each rule names its
+// source in the manual, and each exemption quotes it; tests/checks/promises.py looks up all quoted text in
+// these comments. Where the product and a rule disagree, the product is wrong.
 #pragma once
 
 #include "tools/hub-sim/programs/model/recorder.hpp"

@@ -7,7 +7,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Its start had been confirmed for long enough that every node of a healthy cluster knows the child.
+/// "Until a member learns of a start, a call there ends with `no_such_child`." In a healthy cluster, that
+/// takes a moment.
 bool was_known(const Evidence& e, Number child, Moment at) {
   return child != 0 && e.history.action(child).has_succeeded() &&
          e.history.action(child).ended + e.with_slack(50ms) < at;
@@ -17,7 +18,8 @@ bool is_left(const Evidence& e, const Object& object) {
   return e.remainders[object.worker].child == object.child;
 }
 
-/// Starts and stops: a node without a store answers before the change is written.
+/// Through a node without a store, "the answer does not wait for the write. If all nodes die before it, the
+/// change is lost."
 bool may_miss_store(const Evidence& e, const Action& change) {
   return e.recorder.lacks_store(change.node) &&
          e.any("crash vanish full_stop", [&](const Action& death) { return death.issued > change.issued; });
@@ -35,7 +37,8 @@ void start_holds(const Evidence& e, const Action& start) {
     require(e.remainders[start.worker].exists, "start_holds", start, " has succeeded, and its child is gone");
 }
 
-/// Starts and stops: a start that times out, fails or is rolled back removes its ordinary child again.
+/// Starts and stops: a start that times out, fails or is rolled back removes its child again, but "A durable
+/// child keeps starting".
 void failed_start_is_undone(const Evidence& e, const Action& start) {
   if (start.error && !e.meets_leave(start) &&
       (!e.recorder.starts_durable(start) || start.step->has("rollback")))
@@ -51,8 +54,8 @@ void stop_holds(const Evidence& e, const Action& stop) {
     return;
   for (const auto& object : e.history.objects) {
     if (!e.selects(stop, object.worker)) continue;
-    // Network partition: both sides can have a child with the id, and a stop ends that of its side. Starts
-    // and stops: a node without a store does not see a child that only the store knows.
+    // "If both sides, or two nodes at the same moment, start the same id, both succeed", and a stop ends one.
+    // A node without a store "answers `no_such_child` for a child that only the store knows".
     const auto is_rival = [&](const Action& other) {
       const bool hides_it = e.recorder.lacks_store(stop.node) && other.number > object.child &&
                             other.issued < stop.ended && (other.error || other.ended > stop.issued);
@@ -72,7 +75,7 @@ void stop_holds(const Evidence& e, const Action& stop) {
       require(object.stopped < stop.ended, "stop_is_complete", stop, " is answered before the on_stop of ",
               object);
   }
-  // Entities: a stop erases the state, unless it reaches an activation that runs without a store.
+  // A stop erases an entity's state, unless it reaches one that "runs without saving".
   const auto has_no_store = [&](const Object& one) {
     return one.worker == stop.worker && !one.is_durable && one.began < stop.ended && one.ended > stop.issued;
   };
@@ -86,7 +89,8 @@ void stop_holds(const Evidence& e, const Action& stop) {
               "stop_holds", stop, " has not erased ", *call);
 }
 
-/// Starts and stops: messages that the on_stop of a stopped durable child sends are dropped.
+/// Starts and stops: messages that the on_stop of a stopped durable child sends are dropped. After `finish`
+/// or `stop_self`, "Messages from `on_stop` are sent."
 void stopped_child_is_silent(const Evidence& e, const Action& message) {
   if (message.origin == nullptr || !message.origin->run->script->is("on_stop") || message.step->has("key"))
     return;
@@ -148,15 +152,15 @@ void deaths_end_dependents(const Evidence& e) {
       death_ends_dependents(e, object, death.issued, true);
 }
 
-/// Starts and stops: durable children are spared if an ancestor throws while it starts.
+/// Durable children are spared "if the parent throws while it starts".
 bool may_end_by_failed_start(const Evidence& e, int parent) {
   return e.any("throw", [&](const Action& thrown) {
     return thrown.worker < parent && thrown.origin->run->script->is("on_start spawn");
   });
 }
 
-/// Starts and stops: no child outlives its parent, also if its start races with the stop. A durable one does
-/// if its parent disappears in another way.
+/// Starts and stops: no child outlives its parent, also if its start races with the stop. But if "A parent
+/// disappears in another way", "Its durable children live on".
 void no_orphans(const Evidence& e, int worker) {
   const int parent = e.recorder.parent_of(worker);
   const auto& left = e.remainders[worker];
@@ -174,8 +178,8 @@ void no_orphans(const Evidence& e, int worker) {
           first, " is adopted by the next parent");
 }
 
-/// Starts and stops: its children are stopped first. Supervision: a worker that ends itself stops after its
-/// turn.
+/// Starts and stops: its children are stopped first. But `finish` and `stop_self` "take effect after the
+/// current turn".
 void children_stop_first(const Evidence& e, const Object& parent) {
   const auto ends_itself = [&](const Action& one) { return one.worker == parent.worker; };
   const auto is_undone = [&](const Action& start) {
@@ -210,7 +214,7 @@ void follows_predecessor(const Evidence& e, const Object& object) {
   const auto is_refused = [&](const Action& send) { return is_restart(send) && send.step->has("misfit"); };
   require(object.reason != StartReason::first &&
               (object.reason != StartReason::restart || e.any("send", is_refused) ||
-               e.any("throw error drop finish stop_self restart", is_restart)),
+               e.any("throw error drop spoil finish stop_self restart", is_restart)),
           "start_reason", object, " starts with the reason ", to_string(object.reason));
   const bool is_activation = object.reason == StartReason::activation;
   require(is_activation || before->generation < object.generation, "generation_rises", object,
@@ -231,7 +235,7 @@ void move_happens(const Evidence& e, const Action& move) {
   const auto is_there = [&](const Object& one) {
     return one.worker == move.worker && one.node == move.detail;
   };
-  // Context, migrate: a worker that moves itself is answered first, so other events can prevent the move.
+  // "A worker that moves itself gets its answer before the move", so other events can prevent it.
   const auto is_other = [&](const Action& one) { return &one != &move; };
   if (move.origin != nullptr && move.origin->run->object->worker == move.worker &&
       (!e.is_calm || !e.is_steady(move.worker, move.issued) || e.any("migrate leave drain", is_other)))
@@ -240,7 +244,8 @@ void move_happens(const Evidence& e, const Action& move) {
     require(std::ranges::any_of(e.history.objects, is_there), "move_happens", move, " has moved nothing");
 }
 
-/// Context, monitor: the last state is never skipped.
+/// Context, monitor: the last state is never skipped. "A subscription or monitor does not wake a dormant
+/// one."
 void monitor_is_current(const Evidence& e, const Action& monitor) {
   const auto& object = *monitor.origin->run->object;
   if (monitor.step->has("children") || monitor.is_done() || object.ended != kNotYet ||
@@ -254,7 +259,7 @@ void monitor_is_current(const Evidence& e, const Action& monitor) {
 /// Hub, update_metadata.
 void metadata_holds(const Evidence& e, const Action& update) {
   const auto& left = e.remainders[update.worker];
-  // Across a network partition, the change with more predecessors wins.
+  // "Of two changes that do not see each other, as across a network partition, all nodes keep the same one".
   const auto is_unsure = [&](const Action& other) {
     const auto is_hidden = [&](const Action& fault) { return fault.issued < other.ended; };
     return !e.is_calm && (e.any("crash vanish pause faults", is_hidden) ||

@@ -29,6 +29,7 @@ bool has_cause(const Evidence& e, const Erasure& erasure) {
     return false;
   };
   const auto ends_family = [&](const Action& end) { return is_at_or_below(e, erasure.worker, end.worker); };
+  if (says("expire_after")) return e.may_expire(erasure.worker, {});
   if (says("has called stop_self")) return happened("stop_self", is_own);
   if (says("was stopped")) return happened("stop", stops_family);
   if (says("has finished"))
@@ -53,11 +54,12 @@ void audit_erasures(const Evidence& e) {
   for (const auto& erasure : *e.history.erasures)
     require(has_cause(e, erasure), "erased_for_a_cause", "worker ", std::to_string(erasure.worker),
             " has no such cause: ", erasure.line);
-  // A node gathers its log lines for a moment, and may die meanwhile.
-  if (!e.actions("crash vanish full_stop").empty()) return;
   for (const auto& segment : e.history.segments) {
     const int worker = segment.run->object->worker;
     const auto covers = [&](const Erasure& one) { return one.worker == worker; };
+    // A node logs it "unless it is killed at that moment".
+    if (e.any("crash vanish full_stop", [&](const Action& death) { return death.issued > segment.at; }))
+      continue;
     require(e.saved(segment) != Saved::yes ||
                 std::ranges::count(e.remainders[worker].segments, segment.number) != 0 ||
                 std::ranges::any_of(*e.history.erasures, covers),

@@ -13,7 +13,7 @@ Evidence::Evidence(const Recorder& played, const History& recorded, const std::v
       is_hot(!played.program.config("migration").empty()) {
   for (const auto& one : remainders)
     if (one.is_durable) seen_.insert(one.segments.begin(), one.segments.end());
-  // A passivated child has its state from memory.
+  // "The serialized state stays in the node's memory", so a passivated child shows nothing of the store.
   for (const auto& one : history.objects)
     if (one.is_durable &&
         (one.child == 0 || one.reason != StartReason::activation || one.role == Role::passive))
@@ -57,7 +57,7 @@ Saved Evidence::saved(const Segment& segment) const {
   if (object.is_durable && segment.role == Role::passive) return Saved::no;
   if (!object.is_durable || !segment.writes) return Saved::unknown;
   if (seen_.contains(segment.number)) return Saved::yes;
-  return may_be_removed(object.worker, segment.at, true) ? Saved::unknown : Saved::no;
+  return may_lose_state(object.worker, segment.at) ? Saved::unknown : Saved::no;
 }
 
 Saved Evidence::applied(const Run& run) const {
@@ -81,19 +81,82 @@ bool Evidence::selects(const Action& stop, int number) const {
   return by == "tag" ? worker(number).has("tagged") : stop.worker == number;
 }
 
-/// Guarantees, Starts and stops: "the id is free a moment later". Faults can delay anything.
+/// After `finish` or `stop_self`, "The id is free a moment later". Under faults, a stop that has no definite
+/// answer "may still take effect" at any time.
 bool Evidence::acts_after(const Action& action, Moment after) const {
-  if (!is_calm) return true;
-  if (action.step->is("throw finish stop_self"))
-    return action.origin->run->object->ended + with_slack(std::chrono::seconds(2)) > after;
-  return action.ended + (action.error ? with_slack(std::chrono::seconds(2)) : Moment()) > after;
+  const auto moment = with_slack(std::chrono::seconds(2));
+  if (action.step->is("throw spoil finish stop_self"))
+    return !is_calm || action.origin->run->object->ended + moment > after;
+  const bool is_definite =
+      action.has_succeeded() || (action.error && delivered(*action.error) == Delivered::no);
+  if (!is_calm && (!action.step->is("stop") || !is_definite)) return true;
+  return action.ended + (action.error ? moment : Moment()) > after;
 }
 
+/// "The time counts from the last save." "An entity stays while it is active".
+bool Evidence::may_expire(int number, Moment after) const {
+  const auto age = recorder.expiry_of(number);
+  const auto can_happen_before = [&](Moment until) {
+    auto from = after + *age;
+    for (const auto& one : history.segments)
+      if (one.run->object->worker == number && one.at < until && seen_.contains(one.number))
+        from = std::max(from, one.at + *age);
+    for (const auto& one : history.objects)
+      if (is_calm && one.worker == number && one.began < until)
+        from = std::max(from, std::min(one.stopped, one.ended) - with_slack(std::chrono::milliseconds(100)));
+    return from < until && !awaits_message(number, from, until);
+  };
+  const auto is_later_start = [&](const Object& one) {
+    return one.worker == number && one.loaded.empty() && can_happen_before(one.began);
+  };
+  return age && (can_happen_before(kNotYet / 2) || std::ranges::any_of(history.objects, is_later_start));
+}
+
+/// The store has had a reminder or a sent message for it all that time.
+bool Evidence::awaits_message(int number, Moment from, Moment until) const {
+  const auto is_stored = [&](const Action& message) {
+    if (message.origin == nullptr) return message.has_succeeded() && message.ended < from;
+    const auto is_answer = [&](const Action& call) {
+      return call.has_succeeded() && call.answered_by == message.origin->run->number;
+    };
+    return message.step->is("remind") && message.issued < from && message.origin->writes &&
+           (seen_.contains(message.origin->number) || any("call", is_answer));
+  };
+  return any("send remind", [&](const Action& message) {
+    const auto runs = runs_of(message);
+    const auto& step = *message.step;
+    return message.worker == number && !step.has("shared") && !step.has("misfit") && !step.has("key") &&
+           (runs.empty() || runs.front()->began > until) && is_stored(message) &&
+           !may_be_removed(number, message.issued, true);
+  });
+}
+
+/// "A key is kept for at least `key_retention`".
+std::ptrdiff_t Evidence::most_effects(const Action& message) const {
+  const auto is_repeat = [&](const Action& one) {
+    return one.message == message.message && one.step == message.step;
+  };
+  const auto free_from =
+      history.action(message.message).issued +
+      std::chrono::milliseconds(recorder.program.root.part("config").number("key_retention", 86'400'000));
+  const bool can_be_late = any("call send", [&](const Action& one) {
+    const bool is_answered = one.has_succeeded() || (one.error && one.error->answered);
+    return is_repeat(one) && !recorder.program.config("key_retention").empty() &&
+           (!is_answered || one.ended + recorder.slack > free_from);
+  });
+  return can_be_late ? std::ranges::count_if(history.actions, is_repeat) : 1;
+}
+
+bool Evidence::spoils(const Run& run) const {
+  return any("spoil", [&](const Action& one) { return belongs_to(*one.origin->run, run); });
+}
+
+/// "A failed save can count as an exception".
 bool Evidence::may_have_crashed(int number, Moment after, bool or_lost_node) const {
   const auto& faults = recorder.program.root.part("faults");
   const auto is_fault = [&](const Action& one) { return !one.step->is("faults") || !faults.options.empty(); };
   return any(or_lost_node ? "crash vanish pause isolate faults" : "faults", is_fault) ||
-         any("throw", [&](const Action& thrown) {
+         any("throw spoil", [&](const Action& thrown) {
            return thrown.worker == number && acts_after(thrown, after) &&
                   (thrown.origin->role != Role::passive || thrown.origin->run->script->is("on_role") ||
                    worker(number).text("restart") == "temporary");
@@ -104,10 +167,11 @@ bool Evidence::has_node_fault() const {
   return any("crash vanish pause isolate full_stop", [](const Action&) { return true; });
 }
 
-/// Life cycle, Supervision; Guarantees, Starts and stops.
+/// "Only these causes erase durable data": the table of Guarantees, and for other children that of
+/// Supervision.
 bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is_ancestor) const {
   const auto policy = recorder.is_entity(number) ? "" : worker(number).text("restart");
-  // Starts and stops: a stop waits for all members for two heartbeats.
+  // "The answer waits for all members, but for at most two `heartbeat_interval`".
   const auto is_known_to_all = [&](const Action& stop) {
     return stop.has_succeeded() && stop.ended <= after &&
            stop.ended < stop.issued + std::chrono::milliseconds(400) && !has_node_fault();
@@ -130,10 +194,11 @@ bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is
          (worker(number).has("crashes_with_parent") && may_have_crashed(parent, after, or_lost_node));
 }
 
-/// Entities, How entities differ: a failed start, or no progress.
+/// "After more than `max_restarts` crashes within `max_seconds`, the child is failed". An entity "refuses
+/// calls with `start_failed`" after a failed start, and "if it keeps ending before it handles a message".
 bool Evidence::may_be_failed(int number) const {
   int crashes = 0;
-  for (const auto* one : actions("throw finish stop_self")) {
+  for (const auto* one : actions("throw spoil finish stop_self")) {
     if (one->worker != number) continue;
     if (!one->origin->run->is_handler && recorder.is_entity(number)) return true;
     if (one->origin->run->script->is("on_start")) return true;
@@ -145,7 +210,7 @@ bool Evidence::may_be_failed(int number) const {
 bool Evidence::is_steady(int number, Moment from) const {
   if (may_be_failed(number)) return false;
   if (recorder.is_entity(number)) return !may_be_removed(number, from, true);
-  // Guarantees, Network partition: of two starts at the same moment, one loses.
+  // If "two nodes at the same moment, start the same id, both succeed. The cluster keeps one child".
   const auto is_rival = [&](const Object& one) {
     return one.worker == number && one.child != remainders[number].child && one.ended > from;
   };
@@ -175,6 +240,7 @@ std::optional<Finding> audit(const Recorder& recorder, const History& history,
 }
 
 namespace {
+/// "ordinary children restart from their args, except `temporary` ones and those with `crashes_with_parent`".
 bool is_kept_by_file(const Recorder& recorder, const std::vector<Remainder>& all, int number) {
   const auto& worker = *recorder.workers[number];
   const int parent = recorder.parent_of(number);
@@ -184,20 +250,22 @@ bool is_kept_by_file(const Recorder& recorder, const std::vector<Remainder>& all
 }
 }  // namespace
 
-/// Guarantees, Node death: when all nodes die, durable children continue, and ordinary ones are gone, unless
-/// a registry_file keeps them.
+/// Guarantees, Node death: durable children continue. "Ordinary children are gone, unless a config file
+/// declares them or the nodes have a `registry_file`".
 std::optional<Finding> audit_full_stop(const Recorder& recorder, const History& history,
                                        const std::vector<Remainder>& before,
                                        const std::vector<Remainder>& after) {
+  const Evidence evidence(recorder, history, before);
   for (std::size_t worker = 0; worker < before.size(); ++worker) {
     const auto& was = before[worker];
     auto is = after[worker];
-    // Hub, update_metadata: a change that was not confirmed may have reached only the store, or only the
-    // nodes.
+    if (is.segments.empty() && evidence.may_expire(static_cast<int>(worker), {})) continue;
+    // A change of metadata "Completes when `spec_copies` other nodes have the change, and for a durable child
+    // also the store". Until then, only one of the two may have it.
     for (const auto& action : history.actions)
       if (action.step->is("metadata") && action.worker == static_cast<int>(worker) && !action.has_succeeded())
         is.metadata = was.metadata;
-    // Store outage: if all nodes die before an unconfirmed stop has reached the store, the child runs again.
+    // A stop without an answer: "If all nodes die first, the child runs again."
     const auto is_unconfirmed_stop = [&](const Action& stop) {
       return stop.step->is("stop") && stop.worker == static_cast<int>(worker) && stop.error &&
              stop.error->code == ErrorCode::node_down;

@@ -54,6 +54,15 @@ class Evidence {
   bool has_node_fault() const;
   /// The manual has a cause to remove the child, or to erase the entity, at some time after this moment.
   bool may_be_removed(int worker, Moment after, bool is_durable, bool is_ancestor = false) const;
+  /// The entity can have expired after a change at this moment.
+  bool may_expire(int worker, Moment after) const;
+  bool may_lose_state(int worker, Moment after) const {
+    return may_be_removed(worker, after, true) || may_expire(worker, after);
+  }
+  /// How often its message may count as new: once, unless its idempotency key can have expired.
+  std::ptrdiff_t most_effects(const Action& message) const;
+  /// It, or one of its callbacks, has made a save fail.
+  bool spoils(const Run& run) const;
   bool may_have_crashed(int worker, Moment after, bool or_lost_node = true) const;
   bool may_be_failed(int worker) const;
   /// From this moment on it exists, and is not failed.
@@ -64,6 +73,7 @@ class Evidence {
 
  private:
   bool acts_after(const Action& action, Moment after) const;
+  bool awaits_message(int worker, Moment from, Moment until) const;
 
   std::set<Number> seen_{};  ///< the segments of all durable states that were loaded or read
 };

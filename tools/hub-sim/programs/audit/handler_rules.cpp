@@ -13,7 +13,7 @@ void state_is_kept(const Evidence& e) {
   };
   for (const auto& segment : e.history.segments)
     require(e.saved(segment) != Saved::yes || is_left(segment) ||
-                e.may_be_removed(segment.run->object->worker, segment.at, true),
+                e.may_lose_state(segment.run->object->worker, segment.at),
             "state_is_kept", *segment.run, " was saved, and is lost");
   for (const auto* put : e.actions("put"))
     require(e.remainders[put->worker].table.contains(put->number) == is_left(*put->origin),
@@ -43,9 +43,15 @@ void all_or_nothing(const Evidence& e, const Run& run) {
             " has thrown, and its change stays");
 }
 
+/// Failure cases, Exception: a save that is too large, or that the database rejects, has no effect.
+void rejection_undoes(const Evidence& e, const Action& spoil) {
+  require(e.saved(*spoil.origin) != Saved::yes, "rejection_undoes", spoil,
+          " has made a save fail, and stays");
+}
+
 bool is_open(const Run& run, Moment at) { return run.began < at && at < run.ended; }
 
-/// A posted function is a part of the open transaction, and so are its callbacks.
+/// A posted function "always runs, and is undone with an open transaction". So are its callbacks.
 bool is_posted(const Evidence& e, const Run& run) {
   return run.script->is("post") || (e.owner_of(run) != nullptr && is_posted(e, *e.owner_of(run)));
 }
@@ -60,13 +66,16 @@ void output_follows_save(const Evidence& e, const Action& action) {
   if (action.step->is("saved") && action.is_done() && run.is_handler)
     require(action.error.has_value() == Evidence::is_transaction(run), "saved_waits", action,
             " must throw in a transaction, and only there");
+  // "A passive instance of a durable child only reads", so it has no save to wait for.
   if (action.origin->role == Role::passive && action.step->is("saved blocking")) return;
+  // A transaction's calls, starts, stops and blocking work begin "at once, and again in each attempt".
   if (in_transaction && !action.step->is("cast send ask publish broadcast remind")) return;
   const auto is_released = [&](const Action& same) {
     return same.message == action.message && e.released(same) != Saved::no;
   };
   if (action.step->has("key") && action.step->is("call")) return;  // any of its attempts may have sent it
-  // A reminder is a part of the state, which a passivated child keeps in memory.
+  // A reminder is a part of the state. After a passivation, "The serialized state stays in the node's
+  // memory."
   if (action.has_succeeded() || !e.runs_of(action).empty())
     require(e.any(action.step->verb, is_released) ||
                 (action.step->is("remind") && std::ranges::none_of(e.runs_of(action),
@@ -90,6 +99,8 @@ void runs_alone(const Evidence& e, const Run& run) {
     const auto at_gate = [&](const Action& gate) { return e.belongs_to(other, *gate.origin->run); };
     if (other.cause == 0 || segment.at > run.object->stopped || is_posted(e, other) || e.any("gate", at_gate))
       continue;
+    // During a sent message, other suspended handlers "wait for up to 5 s", and timers "run, and are undone
+    // with it".
     const bool must_wait = Evidence::is_marked(run) || (Evidence::is_transaction(run) && other.is_handler &&
                                                         segment.at < run.began + std::chrono::seconds(4));
     require(!must_wait, "runs_alone", other, " continues during ", run);
@@ -118,7 +129,9 @@ void own_identity(const Evidence& e, const Segment& segment) {
   if (segment.role == Role::passive || action.step->has("any") || action.step->is("call_all")) return;
   require(call_id.empty() != has_id, "same_call_id", *handler, " has the call id '", call_id, "'");
   const auto& first = *e.runs_of(action).front();
-  if (has_id && first.object->is_durable && (segment.writes || !action.step->has("key")))
+  // For a const handler "The key is ignored".
+  if (has_id && first.object->is_durable && (segment.writes || !action.step->has("key")) &&
+      e.most_effects(action) == 1)
     require(call_id == e.history.segment(first.segments.front()).call_id, "same_call_id", *handler,
             " has another call id than ", first);
 }
@@ -132,7 +145,8 @@ void callback_is_due(const Evidence& e, const Run& run) {
           "callback_is_due", run, " runs after its transaction was undone");
 }
 
-/// How a transaction is undone: a returned error destroys no suspended handler, except in the listed cases.
+/// A returned error destroys no suspended handler, but "The worker is recreated at once, as after an
+/// exception, if restoring the state is not enough".
 void error_spares_others(const Evidence& e, const Action& call) {
   if (!call.error || call.error->code != ErrorCode::worker_crashed) return;
   const auto is_cause = [&](const Action& one) {
@@ -160,7 +174,7 @@ void error_spares_others(const Evidence& e, const Action& call) {
     return send.worker == call.worker && send.step->has("misfit") &&
            e.worker(call.worker).text("state") == "omitted";
   };
-  require(e.any("throw finish stop_self", is_cause) || e.any("send", is_refused) ||
+  require(e.any("throw finish stop_self spoil", is_cause) || e.any("send", is_refused) ||
               e.any("stop restart", ends_worker) || e.any("error drop", needs_recreation),
           "error_spares_others", call, " ends with ", call.error->message);
 }
@@ -175,6 +189,7 @@ void audit_handlers(const Evidence& e) {
     if (run.is_handler) runs_alone(e, run);
     if (run.script->is("after every monitor post")) callback_is_due(e, run);
   }
+  for (const auto* spoil : e.actions("spoil")) rejection_undoes(e, *spoil);
   for (const auto& segment : e.history.segments) own_identity(e, segment);
   for (const auto* action :
        e.actions("call cast send ask publish broadcast remind start stop saved blocking"))

@@ -11,8 +11,9 @@ bool may_be_applied(const Evidence& e, const std::vector<const Run*>& runs) {
   return std::ranges::any_of(runs, [&](const Run* run) { return e.applied(*run) != Saved::no; });
 }
 
-/// Can a call be handled twice?: every request ends, no later than its deadline. Context: not if its worker
-/// ends first, and a durable worker's timeout begins after its save.
+/// Can a call be handled twice?: every request ends, no later than its deadline. But "If the worker ends
+/// first, no answer arrives", and a durable worker's requests "wait for the next save, and the timeout of a
+/// request begins then".
 void ends_in_time(const Evidence& e, const Action& request) {
   if (request.origin != nullptr) {
     const auto& run = *request.origin->run;
@@ -25,7 +26,7 @@ void ends_in_time(const Evidence& e, const Action& request) {
             request, " ends after its deadline");
 }
 
-/// Client: until a node has answered, it knows only its seeds.
+/// A client "learns all nodes from the first one that answers".
 bool may_lack_seeds(const Evidence& e, const Action& request) {
   const auto is_answered = [&](const Action& one) { return one.node == request.node && one.has_succeeded(); };
   return request.node == "client" && !e.any("call send", is_answered) &&
@@ -34,16 +35,17 @@ bool may_lack_seeds(const Evidence& e, const Action& request) {
 
 /// Planned move: without a fault, messages wait and are delivered. Error codes: each has its cause.
 void fails_for_a_cause(const Evidence& e, const Action& request) {
-  if (!request.error || request.error->answered || request.step->has("timeout") || e.meets_leave(request))
-    return;
+  if (!request.error || request.error->answered || request.step->has("timeout")) return;
+  if (e.meets_leave(request)) return;  // "The hub stopped while the request was in flight."
   using enum ErrorCode;
   const auto code = request.error->code;
-  // Hub, call: a call to a failed child waits until its deadline, and so do those that queue behind its
-  // caller.
+  // A failed child gives `stopped`, which `retry` repeats "with pauses from 10 ms to 500 ms, until the
+  // timeout". Other calls can queue behind that caller.
   const auto waits_for_failed = [&](const Action& call) {
-    return call.origin != nullptr && call.ended > call.issued + 3s && e.may_be_failed(call.worker);
+    return call.origin != nullptr && call.step->has("retry") && call.ended > call.issued + 3s &&
+           e.may_be_failed(call.worker);
   };
-  if (e.any("call call_all", waits_for_failed)) return;
+  if (e.any("call", waits_for_failed)) return;
   if (code == timeout && request.step->has("retry") && e.may_be_failed(request.worker)) return;
   require(code != timeout && code != overloaded && code != system, "fails_for_a_cause", request,
           " ends with ", request.error->message);
@@ -60,33 +62,37 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
     return one.worker == request.worker && one.issued < request.ended;
   };
   const bool needs_store = request.step->has("key") || mark_of(*request.step) == "transactional";
-  const bool has_cause = code == worker_crashed ||
-                         (code == refused && request.step->has("any") && e.is_replicated) ||
-                         (code == refused && may_lack_seeds(e, request)) ||
-                         (code == no_such_child && request.step->has("any") && request.step->has("node")) ||
-                         (code == refused && needs_store && !e.remainders[request.worker].is_durable) ||
-                         (code == no_reply && std::ranges::count(runs, Ending::dropped, &Run::ending) > 0) ||
-                         (code == unknown && (std::ranges::any_of(runs, was_interrupted) ||
-                                              (!runs.empty() && e.any("throw error drop finish", is_crash))));
+  const auto spoils = [&](const Run* run) { return e.spoils(*run); };
+  // The causes in the table of Hub::call.
+  const bool has_cause =
+      code == worker_crashed || (code == invalid && std::ranges::any_of(runs, spoils)) ||
+      (code == refused && request.step->has("any") && e.is_replicated) ||
+      (code == refused && may_lack_seeds(e, request)) ||
+      (code == no_such_child && request.step->has("any") && request.step->has("node")) ||
+      (code == refused && needs_store && !e.remainders[request.worker].is_durable) ||
+      (code == no_reply && std::ranges::count(runs, Ending::dropped, &Run::ending) > 0) ||
+      (code == unknown && (std::ranges::any_of(runs, was_interrupted) ||
+                           (!runs.empty() && e.any("throw error drop finish spoil", is_crash))));
   require(has_cause, "fails_for_a_cause", request, " ends with ", to_string(code), ": ",
           request.error->message);
 }
 
+bool is_not_handled(const Action& call) { return call.error && delivered(*call.error) == Delivered::no; }
+
+/// Error codes: a call that is reported as not handled has no effect. Only a repeat of its key can have one.
+void refusal_is_true(const Evidence& e, const Action& call) {
+  const auto may_be_handled = [&](const Action& one) {
+    return one.message == call.message && !is_not_handled(one);
+  };
+  if (e.any("call", may_be_handled)) return;
+  for (const auto* run : e.runs_of(call))
+    require(run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes,
+            "refusal_is_true", call, " was handled, but ends with ", call.error->message);
+}
+
 /// An answer is that of its own handler, and true. A durable child never shows a state that is not saved.
 void answer_is_true(const Evidence& e, const Action& call) {
-  if (call.answered_by == 0) {
-    if (!call.error || delivered(*call.error) != Delivered::no || call.step->has("key") ||
-        call.step->is("answer"))
-      return;
-    // A late copy is an attempt of which the caller does not know, so its error cannot cover that.
-    const bool has_copies = e.recorder.program.root.part("faults").has("late_copy");
-    for (const auto* run : e.runs_of(call))
-      require(
-          (has_copies && run->began > call.ended) ||
-              (run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes),
-          "answer_is_true", call, " was handled, but ends with ", call.error->message);
-    return;
-  }
+  if (call.answered_by == 0) return;
   const auto& run = e.history.run(call.answered_by);
   require(run.cause == call.message, "own_answer", call, " gets the answer of ", run);
   if (!run.object->is_durable) return;
@@ -96,13 +102,13 @@ void answer_is_true(const Evidence& e, const Action& call) {
                          : e.history.segment(run.segments.front()).follows;
   require(shown == 0 || e.saved(e.history.segment(shown)) != Saved::no, "answer_is_true", call,
           " is answered from a state that was not saved");
-  if (!last.writes) return;
+  if (!last.writes || e.most_effects(call) > 1) return;
   for (const auto* other : e.runs_of(e.history.action(call.message)))
     require(other == &run || e.applied(*other) != Saved::yes || other->object->child != run.object->child,
             "answer_is_true", call, " is answered by ", run, ", but ", *other, " is applied");
 }
 
-/// Can a read be stale? Not in a healthy cluster.
+/// Can a read be stale? Not in a healthy cluster, except "at a passive replica".
 void read_is_fresh(const Evidence& e, const Action& read) {
   if (read.answered_by == 0 || read.step->has("any") || form_of(*read.step) != "read") return;
   const auto& seen = e.history.segment(e.history.run(read.answered_by).segments.front());
@@ -110,7 +116,7 @@ void read_is_fresh(const Evidence& e, const Action& read) {
     if (seen.writes || write->worker != read.worker || !write->has_succeeded() || write->ended > read.issued)
       continue;
     const auto& written = e.history.segment(e.history.run(write->answered_by).segments.back());
-    if (e.saved(written) == Saved::yes && !e.may_be_removed(read.worker, written.at, true))
+    if (e.saved(written) == Saved::yes && !e.may_lose_state(read.worker, written.at))
       require(seen.follows >= written.number, "read_is_fresh", read, " misses ", *write);
   }
 }
@@ -120,53 +126,98 @@ void at_most_once(const Evidence& e, const Action& message, int worker) {
   const auto& step = *message.step;
   const bool reaches_several = step.has("all") || step.is("call_all") ||
                                (step.is("publish broadcast") && (e.is_replicated || !e.is_calm));
-  std::map<Number, int> effects;  // by child, because a retry goes to whichever child has the id
+  std::map<Number, int> effects;  // "A retry goes to whichever durable child has the id by then".
   int ordinary_runs = 0;
   for (const auto* run : e.runs_of(message, worker)) {
-    // Failures, Entities: an entity can be activated twice at a join, and each activation subscribes.
+    // At a join, "Two nodes can each activate it before they hear of the other", and each one subscribes.
     const bool is_second_subscriber = step.is("publish") && e.recorder.is_entity(worker) &&
                                       run->object->stop_reason == StopReason::conflict;
     if (!run->object->is_durable && !reaches_several && !step.has("retry") && !is_second_subscriber)
       require(++ordinary_runs == 1 || (step.is("publish") && !e.is_steady(worker, message.issued)),
               "at_most_once", message, " is handled again by ", *run);
+    // "With `retry`, a handler that was lost half done runs again." "A coroutine that was handling it starts
+    // again" holds for a reminder.
     const bool may_begin_again = step.has("retry") || step.is("remind");
     if ((may_begin_again ? e.applied(*run) : e.saved(e.history.segment(run->segments.front()))) ==
             Saved::yes &&
         !reaches_several)
-      require(++effects[step.is("send ask") || step.has("key") ? 0 : run->object->child] == 1, "at_most_once",
-              message, " is applied again by ", *run);
+      require(++effects[step.is("send ask") || step.has("key") ? 0 : run->object->child] <=
+                  e.most_effects(message),
+              "at_most_once", message, " is applied again by ", *run);
   }
 }
 
-/// Entities and sent messages: it changes its receiver exactly once, or stays in the store. Exception: a
-/// reminder is retried, and then stored as a dead letter.
-void stored_message_arrives(const Evidence& e, const Action& message) {
+bool may_be_without_effect(const Evidence& e, const Action& message) {
   const auto& left = e.remainders[message.worker];
   const auto& step = *message.step;
-  const auto runs = e.runs_of(message);
-  if (e.released(message) != Saved::yes || step.has("far") || may_be_applied(e, runs)) return;
+  // "A stop or reset of the receiver discards it", if it has a delay. Reminders are erased with the state.
   if ((step.is("remind") || step.has("ms")) &&
       e.may_be_removed(message.worker, e.history.action(message.message).issued, true))
-    return;
-  // Durable children: a reminder replaces one with the same name, and a retry does not schedule it twice.
+    return true;
+  // "It replaces an earlier reminder with the same name."
   const auto replaces = [&](const Action& other) {
     return &other != &message && other.worker == message.worker &&
            (other.step->has("shared") || other.step->is("forget_reminder"));
   };
-  if (step.is("remind") &&
-      (step.has("misfit") || (step.has("shared") && e.any("remind forget_reminder", replaces))))
-    return;
+  if (step.is("remind") && step.has("shared") && e.any("remind forget_reminder", replaces)) return true;
+  // A reminder without a handler "waits likewise, also after a rollback".
+  if (step.is("remind") && step.text("misfit") == "name") return true;
+  // "The idempotency key cannot be stored, for example because the receiver is not durable", and "If the
+  // store refuses the message of a worker that is not durable, the message is a dead letter" in the log.
+  const auto is_ordinary = [&](const Action& start) {
+    return start.worker == message.worker && !e.recorder.starts_durable(start);
+  };
+  if (step.has("key") && message.origin != nullptr && !message.origin->run->object->is_durable &&
+      (!e.worker(message.worker).has("durable") || e.any("start ensure", is_ordinary)))
+    return true;
+  // "A returned error is then an answer, as in a call": see answer_comes_back.
   const auto is_declined = [](const Run* run) { return run->ending == Ending::error; };
-  if (step.is("ask") && std::ranges::any_of(runs, is_declined)) return;  // see answer_comes_back
-  // Idempotency keys: a receiver that is not durable refuses the key.
-  if (step.has("key") && message.origin != nullptr && !message.origin->run->object->is_durable) return;
-  if (!left.is_durable && left.waiting_messages > 0) return;
-  const auto tag = runs.empty() ? "" : e.history.segment(runs.front()->segments.front()).call_id;
-  require(std::ranges::any_of(left.dead_letters, [&](const auto& dead) { return dead.starts_with(tag); }),
-          "stored_message_arrives", message, " is neither applied nor a dead letter");
-  const auto ends_attempts = [&](const Action& one) { return one.worker == message.worker; };
-  require(!e.is_calm || step.has("misfit") || e.any("error throw finish stop_self stop", ends_attempts),
-          "stored_message_arrives", message, " is a dead letter without a failure");
+  if (step.is("ask") && std::ranges::any_of(e.runs_of(message), is_declined)) return true;
+  // "The message waits until a durable child has that id".
+  return !left.is_durable && left.waiting_messages > 0;
+}
+
+/// Entities and sent messages: it changes its receiver exactly once, or stays in the store. Exception: a
+/// reminder is retried, and then stored as a dead letter. Each message needs a dead letter of its own.
+void stored_messages_arrive(const Evidence& e, int worker) {
+  std::map<Number, const Action*> missing;
+  for (const auto* one : e.actions("send ask remind"))
+    if (one->worker == worker && e.released(*one) == Saved::yes && !one->step->has("far") &&
+        !may_be_applied(e, e.runs_of(*one)) && !may_be_without_effect(e, *one))
+      missing.emplace(one->message, one);
+  auto unclaimed = e.remainders[worker].dead_letters;
+  const auto claim = [&](const Action& message, const std::string& tag) {
+    const auto dead = std::ranges::find_if(unclaimed, [&](const auto& one) { return one.starts_with(tag); });
+    require(dead != unclaimed.end(), "stored_message_arrives", message,
+            " is neither applied nor a dead letter");
+    unclaimed.erase(dead);
+    const auto ends_attempts = [&](const Action& one) { return one.worker == worker; };
+    require(!e.is_calm || message.step->has("misfit") ||
+                e.any("error throw spoil finish stop_self stop", ends_attempts),
+            "stored_message_arrives", message, " is a dead letter without a failure");
+  };
+  // Only a handler sees the tag of a message, so the others get the dead letters that are left.
+  for (const auto& [number, message] : missing)
+    if (const auto runs = e.runs_of(*message); !runs.empty())
+      claim(*message, e.history.segment(runs.front()->segments.front()).call_id);
+  for (const auto& [number, message] : missing)
+    if (e.runs_of(*message).empty()) claim(*message, "");
+}
+
+/// Limits: at max_active_entities, sent messages take turns with calls. So one wakes its entity soon.
+void inbox_gets_its_turn(const Evidence& e, const Action& send) {
+  const auto& step = *send.step;
+  if (send.origin != nullptr || !send.has_succeeded() || send.message != send.number || step.has("far") ||
+      !e.recorder.is_entity(send.worker) || !e.worker(send.worker).has("durable") ||
+      !e.is_steady(send.worker, send.issued))
+    return;
+  const auto due = send.ended + step.delay();
+  const auto is_in_time = [&](const Object& one) {
+    return one.worker == send.worker && one.ended > send.issued + step.delay() &&
+           one.began < due + e.with_slack(3s);
+  };
+  require(std::ranges::any_of(e.history.objects, is_in_time), "inbox_gets_its_turn", send,
+          " has not woken its entity in time");
 }
 
 /// Sending, Get an answer: it comes back exactly once.
@@ -199,6 +250,7 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
   if (!is_meant || step.has("all") || step.has("misfit") || e.released(message) != Saved::yes ||
       !e.is_steady(worker, message.issued - e.with_slack(50ms)))
     return;
+  // It is refused if "the handler is transactional and the child is not durable".
   if (mark_of(step) == "transactional" && !e.remainders[worker].is_durable) return;
   // Topics: a node that joins has no peers yet. Its registry is empty, too.
   const auto joins = [&](const Action& join) {
@@ -209,7 +261,7 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
   if ((!step.is("cast") || e.any("leave", leaves)) && e.any("join", joins)) return;
   const auto runs = e.runs_of(message, worker);
   const auto has_arrived = [&](const Run* run) {
-    // Exception: a handler that ends its worker also fails if on_stop throws.
+    // "The message that threw is dropped." "If `on_stop` throws, that counts as an exception of the handler."
     const bool ends_worker =
         e.any("finish stop_self", [&](const Action& end) { return e.belongs_to(*end.origin->run, *run); });
     const auto throws = [&](const Run& other) {
@@ -217,7 +269,8 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
       return other.ending == Ending::threw &&
              (e.belongs_to(other, *run) || (is_blamed && other.object == run->object));
     };
-    return Evidence::has_failed(*run) || e.saved(e.history.segment(run->segments.front())) != Saved::no ||
+    return Evidence::has_failed(*run) || e.spoils(*run) ||
+           e.saved(e.history.segment(run->segments.front())) != Saved::no ||
            std::ranges::any_of(e.history.runs, throws);
   };
   require(std::ranges::any_of(runs, has_arrived), "nothing_is_lost", message, " is lost for worker ",
@@ -233,7 +286,7 @@ std::optional<Moment> place_of(const Evidence& e, const Action& message, int wor
   return {};
 }
 
-/// Planned move: each change of the members can move a dormant entity.
+/// "For a dormant entity, each join, leave or drain counts as a move."
 std::ptrdiff_t moves_between(const Evidence& e, int worker, Moment since, Moment until) {
   const auto margin = e.with_slack(100ms);
   const auto is_active = [&](const Object& one) {
@@ -257,6 +310,7 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
   for (const auto* message : e.actions(verbs)) {
     const auto& step = *message->step;
     const auto place = place_of(e, *message, worker);
+    // A delayed message "joins the end of the inbox" when it is due, and "a retry can reorder messages".
     const auto has = [&](const char* option) { return step.has(option); };
     if (!place || std::ranges::any_of(std::array{"ms", "key", "lossy", "any", "all", "retry"}, has)) continue;
     const auto* object = message->origin != nullptr ? message->origin->run->object : nullptr;
@@ -264,7 +318,7 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
     if (is_stored ? object == nullptr || !object->is_durable
                   : !e.is_calm || !e.is_steady(worker, message->issued))
       continue;
-    // When output is sent: the calls of a transaction overtake its casts.
+    // A transaction's calls are sent "at once", and its casts "after its end".
     const bool is_early = object != nullptr && object->is_durable && step.is("call");
     const auto sender = object == nullptr
                             ? message->node
@@ -272,7 +326,7 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
                                   (is_early ? '/' + std::to_string(message->origin->run->number) : "");
     const auto [before, earlier] = std::exchange(latest[sender], {*place, message});
     if (*place > before) continue;
-    // Planned move: order can break if the child moves twice before it has handled a message.
+    // Order can break if "a child moves twice before it has handled a message".
     require(!is_stored && moves_between(e, worker, earlier->issued, before) >= 2, "in_order", *message,
             " overtakes ", *earlier);
   }
@@ -296,12 +350,15 @@ void audit_messages(const Evidence& e) {
   }
   for (const auto* call : e.actions("call answer")) {
     answer_is_true(e, *call);
+    if (call->step->is("call") && is_not_handled(*call)) refusal_is_true(e, *call);
     if (e.is_calm) read_is_fresh(e, *call);
   }
   for (const auto* timed : e.actions("after every remind send")) not_early(e, *timed);
-  for (const auto* message : e.actions("send ask remind")) stored_message_arrives(e, *message);
+  for (const auto* send : e.actions("send"))
+    if (e.is_calm) inbox_gets_its_turn(e, *send);
   for (const auto* ask : e.actions("ask")) answer_comes_back(e, *ask);
   for (int worker = 0; worker < std::ssize(e.remainders); ++worker) {
+    stored_messages_arrive(e, worker);
     for (const auto* message : e.actions("call cast send ask remind publish broadcast")) {
       at_most_once(e, *message, worker);
       if (e.is_calm && message->step->is("cast broadcast publish")) nothing_is_lost(e, *message, worker);

@@ -1,4 +1,4 @@
-// The rules of docs/guide/workflows.md.
+// The rules of docs/guide/workflows.md and docs/reference/workflows.md.
 #include "tools/hub-sim/programs/audit/auditor.hpp"
 #include "tools/hub-sim/programs/audit/evidence.hpp"
 
@@ -6,54 +6,79 @@ namespace processhub::programs {
 
 namespace {
 
+using namespace std::chrono_literals;
+
 struct FlowEvidence {
   const Recorder& recorder;
   const History& history;
   int workflow;
   const Outcome& outcome;
   bool is_calm = recorder.program.is_calm();
+  Moment keep = std::chrono::milliseconds(recorder.workflows[workflow]->number("keep", 600'000'000));
 
-  std::vector<const Action*> actions(std::string_view verb) const {
+  std::vector<const Action*> actions(std::string_view verb, int of_workflow) const {
     std::vector<const Action*> found;
     for (const auto& action : history.actions)
-      if (action.step->is(verb) && action.worker == workflow) found.push_back(&action);
+      if (action.step->is(verb) && action.worker == of_workflow) found.push_back(&action);
     return found;
   }
+  std::vector<const Action*> actions(std::string_view verb) const { return actions(verb, workflow); }
   std::string name() const { return "workflow " + std::to_string(workflow); }
+
+  /// Each incarnation with the first of all that its replays have seen, in the order of their starts.
+  std::vector<Replay> first_replays() const {
+    std::vector<Replay> all;
+    for (const auto& replay : history.replays) {
+      if (replay.workflow != workflow || !outcome.incarnations.contains(replay.incarnation)) continue;
+      const auto known = std::ranges::find(all, replay.incarnation, &Replay::incarnation);
+      auto& first = known != all.end() ? *known : all.emplace_back(replay);
+      for (auto at = first.path.size(); at < replay.path.size(); ++at) first.path.push_back(replay.path[at]);
+      first.ended = std::min(first.ended, replay.ended);
+    }
+    return all;
+  }
 };
 
 /// What the function has seen before a run is saved. Without a fault, all that it has seen is.
 void same_path(const FlowEvidence& e) {
-  const auto& path = e.outcome.path;
-  const auto check = [&](const auto& seen, auto text_of) {
-    require(seen.size() <= path.size() &&
-                std::ranges::equal(seen, std::span(path).first(seen.size()), {}, text_of),
-            "same_path", e.name(), " has taken another path in a replay");
+  const auto check = [&](const auto& part, auto text_of) {
+    const auto found = e.outcome.incarnations.find(part.incarnation);
+    require(
+        found != e.outcome.incarnations.end() && part.path.size() <= found->second.path.size() &&
+            std::ranges::equal(part.path, std::span(found->second.path).first(part.path.size()), {}, text_of),
+        "same_path", e.name(), " has taken another path in a replay");
   };
   for (const auto& work : e.history.works)
-    if (work.workflow == e.workflow) check(work.path, std::identity());
+    if (work.workflow == e.workflow) check(work, std::identity());
   for (const auto& replay : e.history.replays)
-    if (replay.workflow == e.workflow && e.is_calm) check(replay.path, &Sight::text);
+    if (replay.workflow == e.workflow && e.is_calm) check(replay, &Sight::text);
 }
 
-/// Steps: without a fault a run happens once, and a call or send always.
-void step_happens_once(const FlowEvidence& e) {
+/// A call or send happens once. So does a run, but "The work runs again after a node's death".
+void step_happens_once(const FlowEvidence& e, const std::string& name, const Incarnation& incarnation) {
   std::set<std::string> returned;
   for (const auto& work : e.history.works) {
     if (work.workflow != e.workflow || !e.is_calm) continue;
     require(!returned.contains(work.key), "step_happens_once", "the run ", work.key, " is repeated");
-    if (work.has_returned) returned.insert(work.key);
+    if (work.has_returned && work.incarnation == name) returned.insert(work.key);
   }
   for (const auto& key : returned)
-    require(std::ranges::any_of(e.outcome.path,
+    require(std::ranges::any_of(incarnation.path,
                                 [&](const auto& one) { return one.find(key + ' ') != std::string::npos; }),
             "step_happens_once", "the result of the run ", key, " is lost");
-  const std::multiset<std::string> posted(e.outcome.posted.begin(), e.outcome.posted.end());
+  const std::multiset<std::string> posted(incarnation.posted.begin(), incarnation.posted.end());
   for (const auto& label : posted)
     require(posted.count(label) == 1, "step_happens_once", "the step in line ", label, " is repeated");
-  for (const auto& seen : e.outcome.path)
+  for (const auto& seen : incarnation.path)
     require(!seen.ends_with(" send ok") || posted.contains(seen.substr(0, seen.find(' '))),
             "step_happens_once", "the step in line ", seen, " is lost");
+}
+
+std::size_t count_sights(const FlowEvidence& e, const std::string& ending) {
+  std::size_t count = 0;
+  for (const auto& [name, one] : e.outcome.incarnations)
+    count += std::ranges::count_if(one.path, [&](const auto& text) { return text.ends_with(ending); });
+  return count;
 }
 
 /// Each confirmed signal is taken once, or is a dead letter.
@@ -61,58 +86,96 @@ void signal_is_taken(const FlowEvidence& e) {
   std::size_t confirmed = 0;
   std::size_t untaken = 0;
   for (const auto* signal : e.actions("signal")) {
-    const auto is_taken = [&](const auto& one) {
-      return one.ends_with(" signal " + std::to_string(signal->number));
-    };
-    const auto taken = std::ranges::count_if(e.outcome.path, is_taken);
+    const auto taken = count_sights(e, " signal " + std::to_string(signal->number));
     require(taken <= 1, "signal_is_taken", *signal, " is taken twice");
     untaken += taken == 0 ? 1 : 0;
     confirmed += taken == 0 && signal->has_succeeded() ? 1 : 0;
   }
-  require(confirmed <= e.outcome.dead_signals && e.outcome.dead_signals <= untaken, "signal_is_taken",
-          e.name(), " has ", std::to_string(e.outcome.dead_signals), " dead letters for ",
+  // "After `first_of`, the winner's signal is used up", also if nobody reads it.
+  const auto unread = count_sights(e, " receive wins");
+  require(confirmed <= e.outcome.dead_signals + unread && e.outcome.dead_signals <= untaken,
+          "signal_is_taken", e.name(), " has ", std::to_string(e.outcome.dead_signals), " dead letters for ",
           std::to_string(confirmed), " confirmed signals that it has not taken");
 }
 
-const Step* step_in_line(const Step& script, int line) {
-  for (const auto& step : script.body)
-    if (step.line == line) return &step;
-  return nullptr;
+/// A cancel that was confirmed before the end of a sleep ends it.
+void cancel_counts(const Replay& first, const Action& cancel) {
+  for (const auto& sight : first.path) {
+    // "Several cancels count as one until the function has seen that error, or the index of a `first_of`".
+    if ((sight.text.ends_with(" cancelled") || sight.text.ends_with(" wins")) && sight.seen > cancel.issued)
+      return;
+    if (sight.text.ends_with(" sleep ok") && !sight.is_in_race && sight.step->body.empty())
+      require(sight.due < cancel.ended + 1ms, "cancel_counts", cancel, " has not ended the step in line ",
+              sight.text);
+  }
 }
 
-/// A cancel that was confirmed before the end of a sleep ends it, unless another step has used it up.
-void cancel_counts(const FlowEvidence& e, const Action& cancel) {
-  std::vector<Sight> first;
-  for (const auto& replay : e.history.replays)
-    for (auto at = first.size(); replay.workflow == e.workflow && at < replay.path.size(); ++at)
-      first.push_back(replay.path[at]);
-  for (const auto& sight : first) {
-    if (sight.text.ends_with(" cancelled") && sight.seen > cancel.issued) return;
-    const auto* step = step_in_line(*e.recorder.workflows[e.workflow], std::stoi(sight.text));
-    if (step == nullptr || !sight.text.ends_with(" sleep ok") || !step->body.empty()) continue;
-    require(
-        e.history.first_reached.at(step->line) + step->delay() < cancel.ended + std::chrono::milliseconds(1),
-        "cancel_counts", cancel, " has not ended the step in line ", sight.text);
+/// A cancel ends no step that was created after the function had seen it.
+void cancel_counts_once(const FlowEvidence& e, const Replay& first) {
+  // A cancellable call "passes a cancel on to the workflow that it has called".
+  if (e.workflow > 0 && !e.actions("cancel_workflow", 0).empty()) return;
+  std::ptrdiff_t used = 0;
+  std::size_t seen_at = 0;
+  for (std::size_t at = 0; at < first.path.size(); ++at) {
+    const auto& sight = first.path[at];
+    const bool is_early =
+        sight.text.ends_with(" sleep wins") && sight.seen + 1ms + e.recorder.slack < sight.due;
+    if ((!is_early && !sight.text.ends_with(" cancelled")) || (used > 0 && sight.opened <= seen_at)) continue;
+    seen_at = at;
+    const auto is_earlier = [&](const Action* cancel) { return cancel->issued < sight.seen; };
+    require(++used <= std::ranges::count_if(e.actions("cancel_workflow"), is_earlier), "cancel_counts_once",
+            e.name(), " had no cancel left for the step in line ", sight.text);
   }
+}
+
+/// Each incarnation has an input of its own, which was due when the id was free.
+void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations) {
+  if (e.workflow > 0 && !e.recorder.workflows[e.workflow]->has("keep")) return;  // a step may have called it
+  auto inputs = e.actions("begin");
+  Moment free_from{};
+  for (const auto& one : incarnations) {
+    const auto input = std::ranges::find_if(inputs, [&](const Action* begin) {
+      const auto delay = begin->step->has("sent") ? begin->step->delay() : 0ms;
+      return begin->issued + delay < one.began + 1ms &&
+             (!begin->has_succeeded() || begin->ended + delay + 1ms + e.recorder.slack > free_from);
+    });
+    require(input != inputs.end(), "starts_once", e.name(), " has started without a new input");
+    inputs.erase(input);
+    free_from = one.ended + e.keep;
+  }
+}
+
+/// It ends with no_such_child only "before the start, or after the erasure".
+void result_is_found(const FlowEvidence& e, const Action& result, Moment first_end) {
+  if (!result.error || result.error->code != ErrorCode::no_such_child ||
+      result.ended + 1ms + e.recorder.slack > first_end + e.keep)
+    return;
+  for (const auto* begin : e.actions("begin"))
+    require(!begin->has_succeeded() || begin->step->has("ms") || begin->ended + 1ms > result.issued,
+            "result_is_found", result, " misses ", *begin);
 }
 
 }  // namespace
 
 std::optional<Finding> audit_workflow(const Recorder& recorder, const History& history, int workflow,
                                       const Outcome& outcome) try {
-  const FlowEvidence evidence{recorder, history, workflow, outcome};
-  same_path(evidence);
-  step_happens_once(evidence);
-  signal_is_taken(evidence);
-  for (const auto* cancel : evidence.actions("cancel_workflow"))
-    if (evidence.is_calm && cancel->has_succeeded()) cancel_counts(evidence, *cancel);
-  // Sending: the death of the receiver's node is a failed attempt, so a sent input can become a dead letter.
-  if (!evidence.is_calm && outcome.has_dead_input) return {};
-  for (const auto* result : evidence.actions("result"))
-    for (const auto* begin : evidence.actions("begin"))
-      require(!result->error || result->error->code != ErrorCode::no_such_child || !begin->has_succeeded() ||
-                  begin->ended + std::chrono::milliseconds(1) > result->issued,
-              "result_is_found", *result, " misses ", *begin);
+  const FlowEvidence e{recorder, history, workflow, outcome};
+  same_path(e);
+  for (const auto& [name, incarnation] : outcome.incarnations) step_happens_once(e, name, incarnation);
+  signal_is_taken(e);
+  const auto incarnations = e.first_replays();
+  for (const auto& first : incarnations) {
+    if (!e.is_calm) break;  // a replay may have seen what was not saved
+    cancel_counts_once(e, first);
+    for (const auto* cancel : e.actions("cancel_workflow"))
+      if (cancel->has_succeeded() && (&first == &incarnations.front() || cancel->issued > first.began))
+        cancel_counts(first, *cancel);
+  }
+  // If the receiver's node dies, "That is a failed attempt for the first message of the inbox". So an input
+  // can become a dead letter, which the player retries later.
+  if (!e.is_calm && outcome.has_dead_input) return {};
+  starts_once(e, incarnations);
+  for (const auto* result : e.actions("result")) result_is_found(e, *result, incarnations.at(0).ended);
   return {};
 } catch (const Finding& finding) {
   return finding;

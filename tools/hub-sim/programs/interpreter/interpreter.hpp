@@ -58,6 +58,8 @@ class Interpreter : public Worker {
   virtual std::map<Number, Number> marks_of_entries() const = 0;
   /// An omitted member that counts the segments; null if the state has none.
   virtual std::size_t* derived_count() { return nullptr; }
+  /// Makes the state exceed max_state. False: it has no field for that.
+  virtual bool inflate() = 0;
   bool is_busy() const { return ctx().now() < busy_until_; }
 
  private:

@@ -27,6 +27,7 @@ bool Interpreter::fits(const Cursor& cursor, const Step& step) const {
   if (step.is("ask remind") && !object_->is_durable) return false;
   if (step.is("error")) return cursor.run.is_handler && form != "sure";
   if (step.is("drop")) return form == "reply";
+  if (step.is("spoil") && (!object_->is_durable || cursor.run.cause == 0)) return false;
   return cursor.writes || step.is(kMessageVerbs) || step.is("throw look stop_self");
 }
 
@@ -173,6 +174,8 @@ void Interpreter::set_callback(Action& action) {
 void Interpreter::change_self(Action& action) {
   const auto& step = *action.step;
   if (step.is("put") && action.origin->writes) put(action.number);
+  if (step.is("spoil") && action.origin->writes && !(step.has("large") && inflate()))
+    ctx().send(kRejectedReceiver, Order{action.number});
   if (step.is("open")) open_gate();
   if (step.is("busy")) busy_until_ = ctx().now() + step.delay();
   if (step.is("forget_reminder")) ctx().forget_reminder("shared");

@@ -1,4 +1,5 @@
 // The classes that give an Interpreter its state, and their registration.
+#include "tools/hub-sim/programs/crowd.hpp"
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
 #include "tools/hub-sim/programs/interpreter/workflows.hpp"
 
@@ -25,13 +26,15 @@ struct TableState {
   std::vector<Number> segments{};
   Table<Number, NewEntry> table{};
   std::vector<Number> marks{};
-  PROCESSHUB_FIELDS(segments, table, marks)
+  std::string padding{};
+  PROCESSHUB_FIELDS(segments, table, marks, padding)
 };
 struct PlainState {
   std::vector<Number> segments{};
   std::set<Number> table{};
   std::vector<Number> marks{};
-  PROCESSHUB_FIELDS(segments, table, marks)
+  std::string padding{};
+  PROCESSHUB_FIELDS(segments, table, marks, padding)
 };
 struct OmittingState {
   std::vector<Number> segments{};
@@ -109,6 +112,10 @@ class WithState : public Interpreter {
       for (const auto& [action, entry] : state_.table) all[action] = entry.mark;
     return all;
   }
+  bool inflate() override {
+    if constexpr (requires { state_.padding; }) return state_.padding.resize(kMaxState), true;
+    return false;
+  }
   std::size_t* derived_count() override {
     if constexpr (std::is_same_v<State, OmittingState>) return &state_.count;
     return nullptr;
@@ -157,10 +164,12 @@ WorkerTypes types_of(Recorder& recorder, bool is_old) {
           .idle = std::chrono::milliseconds(worker.number("idle", 600'000)),
           .reentrant = worker.has("reentrant"),
           .executor = worker.text("executor") == "dedicated" ? Executor::dedicated : Executor::pooled,
-          .hosted = worker.text("executor") == "process"};
+          .hosted = worker.text("executor") == "process",
+          .expire_after = recorder.expiry_of(number)};
     types.add(std::move(type));
   }
   add_workflows(types, recorder);
+  if (recorder.program.root.part("crowd").is("crowd")) add_guests(types);
   return types;
 }
 

@@ -23,11 +23,11 @@ const Weights kScriptSteps{{"put", 8}, {"call", 8}, {"send", 8}, {"cast", 3}, {"
     {"broadcast", 1}, {"call_all", 1}, {"forget_reminder", 1}, {"subscribe", 1}, {"unsubscribe", 1}, {"ensure", 3},
     {"start", 1}, {"stop", 2}, {"restart", 1}, {"migrate", 2}, {"metadata", 1}, {"lock", 1}, {"operate", 1}, {"look", 1},
     {"find", 1}, {"after", 3}, {"every", 1}, {"cancel", 1}, {"post", 2}, {"spawn", 2}, {"monitor", 1}, {"unmonitor", 1},
-    {"open", 4}, {"busy", 1}};
+    {"open", 4}, {"busy", 1}, {"spoil", 2}};
 const Weights kWaitSteps{{"sleep", 8}, {"await", 6}, {"gate", 4}, {"saved", 2}, {"blocking", 2}, {"completion", 2}};
 const Weights kEndSteps{{"", 20}, {"error", 10}, {"throw", 5}, {"drop", 1}, {"finish", 2}, {"stop_self", 1}};
 const Weights kFlowSteps{{"run", 6}, {"sleep", 4}, {"receive", 5}, {"first_of", 5}, {"call", 4}, {"send", 2}, {"patch", 3},
-    {"now", 1}, {"status", 1}};
+    {"now", 1}, {"status", 1}, {"loop", 3}};
 const Weights kStepsForFlows{{"signal", 10}, {"begin", 3}, {"cancel_workflow", 3}, {"result", 2}, {"deploy", 2}};
 const Weights kForms{{"", 6}, {"task", 8}, {"reply", 4}, {"sure", 2}, {"read", 2}, {"const_task", 1}, {"raw", 1}};
 const Weights kMarks{{"", 4}, {"transactional", 8}, {"exclusive", 2}, {"reentrant", 2}, {"inline", 1}};
@@ -46,7 +46,12 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "call crash call.any call.node call.retry call.client faults.call_memory", "join leave migrate cast publish",
     "workflows first_of receive patch deploy cancel_workflow", "workflows run join leave crash workflow.idle",
     "ensure stop successors large_cluster join leave worker.parent faults.pub_loss faults.loss",
-    "ensure stop successors cut_store isolate heal faults.store_refusal faults.store_lock"};
+    "ensure stop successors cut_store isolate heal faults.store_refusal faults.store_lock",
+    "workflows loop first_of first_of.index cancel_workflow patch patch.shared deploy",
+    "workflows workflow.keep begin begin.ms cluster.store_delay_max",
+    "crowd send remind worker.entity crowd.busy faults.activation_rate",
+    "worker.entity worker.expire worker.idle send send.ms remind call.key send.key repeat config.key_retention",
+    "spoil cast send after task call.key", "crowd crowd.size faults.store_write_cost faults.inbox_limit send call.timeout"};
 // clang-format on
 
 class Generator {
@@ -59,14 +64,16 @@ class Generator {
     for (int number = 0; number < workers_; ++number) steps.push_back(worker(number));
     for (int number = 0; number < workflows_; ++number) steps.push_back(workflow(steps[1]));
     for (int number = 0; number < workers_; ++number)
-      if (rng_.chance(is_of_theme("ensure") ? 0.7 : 0.95))
+      if (is_keeper(number) || rng_.chance(is_of_theme("ensure") ? 0.7 : 0.95))
         steps.push_back({"ensure", {{"to", std::to_string(number)}, {"awaited", ""}}});
+    if (is_of_theme("crowd") || rng_.chance(0.05)) add_crowd(steps);
     if (workflows_ > 0 && rng_.chance(0.8)) steps.push_back({"begin", {{"sent", ""}}});
     for (int left = between(5, 30); left > 0; --left) {
-      if (workflows_ > 0 && rng_.chance(0.6)) steps.push_back(step_for_flow());
+      if (workflows_ > 0 && rng_.chance(0.6)) add_steps_for_flow(steps);
       if (has_faults_ && rng_.chance(0.15)) steps.push_back(outside_step(pick(kFaultSteps)));
       if (steps.back().is("full_stop") && is_of_theme("calls_after_full_stop")) call_all_workers(steps);
       add_burst(steps);
+      if (has_keeper_ && rng_.chance(0.4)) add_writes(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
     }
     if (has_faults_ && is_of_theme("calls_after_full_stop") && rng_.chance(0.5)) restart_without_store(steps);
@@ -75,6 +82,8 @@ class Generator {
 
  private:
   int between(int least, int most) { return static_cast<int>(rng_.between(least, most)); }
+  /// A durable worker that nothing erases, so that no lost write has an excuse.
+  bool is_keeper(int worker) const { return has_keeper_ && worker == workers_ - 1; }
   bool is_of_theme(const std::string& feature) const { return Step{feature}.is(theme_); }
   bool is_on(const std::string& feature) {
     return is_of_theme(feature) || features_.emplace(feature, rng_.chance(0.5)).first->second;
@@ -123,6 +132,7 @@ class Generator {
     offer(step, "turn_batch", 0.3, {"1", "3"});
     if (has_faults_) offer(step, "registry_file", 0.5, {"simulated"});
     offer(step, "send_attempts", 1, {"1", "3"});
+    offer(step, "key_retention", 0.5, {"50ms", "500ms"});
     return step;
   }
 
@@ -135,15 +145,19 @@ class Generator {
       offer(step, name, 0.3, {"0.003", "0.01"});
     offer(step, "call_memory", 0.2, {"1", "3"});
     if (offer(step, "mailbox_limit", 0.2, {"2", "5"})) offer(step, "mailbox_policy", 1, {"drop_oldest"});
+    offer(step, "store_write_cost", 0.2, {"2ms", "10ms"});
+    offer(step, "inbox_limit", 0.2, {"1", "3"});
+    offer(step, "activation_rate", 0.1, {"8", "40"});
     return step;
   }
 
   Step worker(int number) {
     Step step{"worker"};
-    if (rng_.chance(is_on("mostly durable") ? 0.9 : 0.4)) step.options["durable"];
+    if (is_keeper(number) || rng_.chance(is_on("mostly durable") ? 0.9 : 0.4)) step.options["durable"];
     if (offer(step, "entity", 0.5)) {
       offer(step, "reentrant", 0.5);
-    } else {
+      if (step.has("durable") && !is_keeper(number)) offer(step, "expire", 0.4, {"100", "500", "3000"});
+    } else if (!is_keeper(number)) {
       offer(step, "restart", 0.6, step.has("durable") ? Words{"transient"} : Words{"transient", "temporary"});
       offer(step, "max_restarts", 0.3, {"0", "1"});
       offer(step, "tagged", 0.6);
@@ -156,7 +170,7 @@ class Generator {
     offer(step, "idle", 0.7, {"20", "100"});
     offer(step, "executor", 0.25, {"process", "process", "dedicated"});
     for (const auto* flag : {"view", "defers_moves"}) offer(step, flag, 0.4);
-    offer(step, "timer", 0.6);
+    offer(step, "timer", step.has("expire") || is_of_theme("crowd") ? 0.1 : 0.6);
     if (is_on("publish") && rng_.chance(0.7)) step.options["subscribes"];
     for (const auto* hook : {"on_start", "on_stop", "on_role"})
       if (is_on(hook) && rng_.chance(0.5)) step.body.push_back({hook, {}, script(number, 1, false, true)});
@@ -165,12 +179,14 @@ class Generator {
 
   /// A run that has failed send_attempts times would pause for a minute.
   Step workflow(const Step& config) {
-    Step step{"workflow", {}, flow_script(between(2, 10), config.text("send_attempts") != "1")};
+    const int size = is_of_theme("workflow.keep") ? between(1, 3) : between(2, 10);
+    Step step{"workflow", {}, flow_script(size, config.text("send_attempts") != "1")};
     offer(step, "idle", 0.8, {"1", "20"});
+    offer(step, "keep", 0.5, {"20", "100", "400"});
     return step;
   }
 
-  std::vector<Step> flow_script(int size, bool may_fail) {
+  std::vector<Step> flow_script(int size, bool may_fail, bool may_loop = true) {
     std::vector<Step> steps;
     for (int left = size; left > 0; --left) {
       auto& step = steps.emplace_back(flow_step(pick(kFlowSteps), may_fail));
@@ -178,8 +194,10 @@ class Generator {
         for (const auto* verb :
              {rng_.chance(0.8) ? "receive" : "call", rng_.chance(0.6) ? "receive" : "sleep"})
           step.body.push_back(flow_step(verb, may_fail));
+      if (step.has("index") && rng_.chance(0.5)) std::swap(step.body[0], step.body[1]);
+      if (step.is("loop") && may_loop) step.body = flow_script(between(1, 2), may_fail, false);
       if (size > 1 && (step.is("patch") || (step.is("first_of receive sleep call") && rng_.chance(0.3))))
-        step.body.push_back(flow_script(1, may_fail).front());
+        step.body.push_back(flow_script(1, may_fail, false).front());
     }
     return steps;
   }
@@ -189,7 +207,8 @@ class Generator {
     if (step.is("sleep receive")) step.options["ms"] = rng_.pick(Words{"0", "3", "30", "100", "250", "500"});
     if (step.is("receive") && rng_.chance(0.4)) step.options["other"];
     if (step.is("sleep receive")) offer(step, "unread", 0.15);
-    if (step.is("first_of")) offer(step, "all", 0.5);
+    if (step.is("first_of") && !offer(step, "index", 0.4)) offer(step, "all", 0.5);
+    if (step.is("patch")) offer(step, "shared", 0.6);
     if (step.is("call") && rng_.chance(0.5)) step.options["to"] = "1";
     if (step.is("call run") && rng_.chance(0.5)) step.options["cancellable"];
     if (!step.is("run")) return step;
@@ -200,13 +219,38 @@ class Generator {
     return step;
   }
 
+  /// Repeats of an input wait in the inbox together.
+  void add_steps_for_flow(std::vector<Step>& steps) {
+    const auto step = step_for_flow();
+    steps.insert(steps.end(), step.is("begin") ? between(1, 3) : 1, step);
+  }
+
   Step step_for_flow() {
     Step step{pick(kStepsForFlows),
               {{"to", rng_.chance(0.7) ? "0" : "1"}, {"via", std::to_string(between(0, 3))}}};
     if (rng_.chance(0.5)) step.options["sent"];
     if (step.is("signal") && rng_.chance(0.4)) step.options["other"];
     if (step.has("sent") && !step.is("result") && rng_.chance(0.3)) step.options["awaited"];
+    if (step.is("begin") && step.has("sent")) offer(step, "ms", 0.3, {"10", "100", "700"});
     return step;
+  }
+
+  /// The program's own entities fit even if none of them can be evicted. Guests take the rest, and more.
+  void add_crowd(std::vector<Step>& steps) {
+    const auto entities = std::ranges::count_if(steps, [](const Step& one) { return one.has("entity"); });
+    steps[1].options["max_active_entities"] = std::to_string(entities + 2L * workflows_ + between(1, 2));
+    auto& crowd = steps.emplace_back(Step{"crowd", {{"ms", "4000"}}});
+    if (has_faults_ && !offer(crowd, "busy", 0.5)) offer(crowd, "size", 0.5, {"30", "100"});
+  }
+
+  void add_writes(std::vector<Step>& steps) {
+    for (int left = between(2, 8); left > 0; --left) {
+      auto& write = steps.emplace_back(
+          Step{"call", {{"to", std::to_string(workers_ - 1)}, {"via", std::to_string(between(0, 3))}}});
+      if (rng_.chance(0.2)) write.body.push_back({"put"});
+      offer(write, "key", 0.2), offer(write, "client", 0.2);
+      if (rng_.chance(0.3)) steps.push_back({"wait", {{"ms", rng_.pick(Words{"1", "3", "10"})}}});
+    }
   }
 
   /// Messages of one kind to one worker share a save, or form a backlog. Requests race.
@@ -279,7 +323,7 @@ class Generator {
       steps.push_back(step_of(next.verb, is_own ? worker : between(lowest, workers_ - 1), depth + 1));
       if (may_wait && next.is("call ensure stop migrate") && rng_.chance(0.6)) steps.push_back({"await"});
     }
-    if (Step end{pick(kEndSteps)}; !end.verb.empty()) {
+    if (Step end{pick(kEndSteps)}; !end.verb.empty() && !(end.is("stop_self") && is_keeper(worker))) {
       // Most fail once, so that their retry succeeds.
       if (rng_.chance(0.85))
         end.options["only"] = std::to_string(between(1, is_hook || rng_.chance(0.3) ? 3 : 1));
@@ -289,7 +333,7 @@ class Generator {
   }
 
   Step step_of(const std::string& verb, int worker, int depth) {
-    Step step{verb};
+    Step step{is_keeper(worker) && Step{verb}.is("start stop") ? "restart" : verb};
     const Words delays{"1", "3", "10", "30", "100", "250"};
     if (step.is(
             "call call_all cast send ask publish start ensure stop restart migrate metadata monitor inspect"))
@@ -305,6 +349,7 @@ class Generator {
     if (step.is("start")) offer(step, "rollback", 0.4);
     if (step.is("stop") && depth > 0) offer(step, "by", 0.5, {"ids", "prefix", "parent", "tag"});
     if (step.is("gate")) offer(step, "foreign", 0.5);
+    if (step.is("spoil")) offer(step, "large", 0.5), offer(step, "only", 0.5, {"1"});
     if (step.is("monitor")) offer(step, "children", 0.5);
     if (step.is("completion")) offer(step, "unanswered", 0.4);
     if (step.is("call ensure stop restart migrate") && depth > 0) offer(step, "dropped", 0.3);
@@ -317,7 +362,7 @@ class Generator {
     if (const auto mark = pick(kMarks); !mark.empty()) step.options["mark"] = mark;
     if (step.is("call send")) offer(step, "key", 0.4);
     if (step.is("call"))
-      offer(step, "retry", 0.2), offer(step, "any", 0.1), offer(step, "timeout", 0.05, {"2", "20"});
+      offer(step, "retry", 0.2), offer(step, "any", 0.1), offer(step, "timeout", 0.05, {"2", "20", "300"});
     if (step.has("any")) offer(step, "node", 0.5, {"0", "1", "2"});
     if (step.is("cast broadcast")) offer(step, "all", 0.2);
     if (step.is("publish")) offer(step, "lossy", 0.3);
@@ -334,7 +379,8 @@ class Generator {
   const std::string theme_ = rng_.pick(kThemes);
   /// In a large cluster, some members are not needed to confirm a request.
   const int nodes_ = is_of_theme("large_cluster") ? between(3, 5) : between(1, 3);
-  const int workers_ = between(1, 5);
+  const bool has_keeper_ = rng_.chance(0.75);
+  const int workers_ = between(1, 5) + (has_keeper_ ? 1 : 0);
   const int workflows_ = is_of_theme("workflows") || rng_.chance(0.2) ? between(1, 2) : 0;
   std::map<std::string, bool> features_{};
 };

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -94,28 +95,44 @@ struct Erasure {
 
 /// What the function of a workflow has seen at one of its steps.
 struct Sight {
-  std::string text{};  ///< such as "12 receive signal 7", with the line of the step
+  std::string text{};  ///< such as "12 receive signal 7", or "12.2 sleep ok" at the second visit of line 12
   Moment seen{};
+  const Step* step = nullptr;
+  std::size_t opened = 0;  ///< the length of the path when the step was created
+  Moment due{};            ///< the end of its sleep or timeout
+  bool is_in_race = false;
 };
 
 /// The path of one replay so far.
 struct Replay {
   int workflow = 0;
+  std::string incarnation{};
+  Moment began{};
+  Moment ended = kNotYet;
   std::vector<Sight> path{};
 };
 
 /// One execution of the work of a `run`.
 struct Work {
   int workflow = 0;
+  std::string incarnation{};
   std::string key{};
   std::vector<std::string> path{};  ///< before it
   bool has_returned = false;
 };
 
-/// What is left of a workflow.
-struct Outcome {
+/// A workflow from its start to its end. After `keep`, its id can have another.
+struct Incarnation {
   std::vector<std::string> path{};    ///< its output
   std::vector<std::string> posted{};  ///< the labels that its ledger has got
+  PROCESSHUB_FIELDS(path, posted)
+};
+/// By a random name, which is empty for a workflow without `keep`.
+using Incarnations = std::map<std::string, Incarnation>;
+
+/// What is left of a workflow.
+struct Outcome {
+  Incarnations incarnations{};
   std::size_t dead_signals = 0;
   bool has_dead_input = false;
 };
@@ -133,7 +150,7 @@ struct History {
   std::deque<Action> actions{};
   std::deque<Replay> replays{};
   std::deque<Work> works{};
-  std::map<int, Moment> first_reached{};           ///< by the line of a workflow's step
+  std::map<std::string, Moment> first_reached{};   ///< by incarnation and label of a workflow's step
   std::optional<std::vector<Erasure>> erasures{};  ///< nothing: the world does not read the logs
   std::vector<Finding> findings{};                 ///< that the worker's own code has noticed
 

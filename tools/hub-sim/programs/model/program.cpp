@@ -17,7 +17,8 @@ constexpr std::string_view kOtherVerbs =
     "start ensure stop restart migrate metadata lock operate look find "
     "after every cancel post spawn monitor unmonitor open busy put "
     "sleep await saved blocking completion gate error throw drop finish stop_self "
-    "workflow run receive first_of patch now status begin signal cancel_workflow result deploy";
+    "crowd spoil workflow run receive first_of loop patch now status begin signal cancel_workflow result "
+    "deploy";
 
 /// Of all steps but those that pass theirs to the simulator or the hub.
 constexpr std::string_view kOptions =
@@ -25,7 +26,8 @@ constexpr std::string_view kOptions =
     "view "
     "defers_moves timer subscribes to via at_home awaited client with_store again only ms far node ordinary "
     "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
-    "user traced old storeless file attempts cancellable fails each other sent unread";
+    "user traced old storeless file attempts cancellable fails each other sent unread "
+    "keep expire index large busy size";
 
 bool is_option(const std::string& name, const std::string& value) {
   static const std::map<std::string_view, std::string_view> kChoices{
@@ -131,8 +133,9 @@ std::vector<const Step*> Program::declared(std::string_view verb) const {
 }
 
 bool Program::is_calm() const {
-  return std::ranges::none_of(root.body,
-                              [](const Step& step) { return step.is(kFaultVerbs) || step.has("storeless"); });
+  return std::ranges::none_of(root.body, [](const Step& step) {
+    return step.is(kFaultVerbs) || step.has("storeless") || step.has("busy") || step.has("size");
+  });
 }
 
 }  // namespace processhub::programs

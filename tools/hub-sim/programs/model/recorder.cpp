@@ -43,6 +43,12 @@ SendOptions Envelope::send_options() const {
   return {.after = step->delay(), .timeout = timeout_of(*step), .idempotency_key = key};
 }
 
+std::optional<std::chrono::milliseconds> Recorder::expiry_of(int worker) const {
+  const auto& step = *workers.at(worker);
+  if (!step.has("expire") || !step.has("durable") || !is_entity(worker)) return std::nullopt;
+  return std::chrono::milliseconds(step.number("expire"));
+}
+
 int Recorder::parent_of(int worker) const {
   const int parent = workers.at(worker)->number("parent", -1);
   return parent >= 0 && parent < worker && !is_entity(worker) && !is_entity(parent) ? parent : -1;

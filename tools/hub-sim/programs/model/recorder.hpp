@@ -29,6 +29,9 @@ inline constexpr std::chrono::seconds kRequestTimeout{10};
 inline constexpr std::chrono::seconds kCallTimeout{20};
 inline constexpr const char* kTag = "tagged";
 inline constexpr const char* kTopic = "news";
+/// A save is rejected if it has a message for this id, or a state of this size.
+inline constexpr const char* kRejectedReceiver = "rejected";
+inline constexpr std::size_t kMaxState = 256 * 1024;
 
 /// The form and the mark of the handler that gets the message of this step.
 std::string form_of(const Step& message);
@@ -70,6 +73,7 @@ class Recorder {
   std::string type_of(int worker) const { return "w" + std::to_string(worker % workers.size()); }
   std::string id_of(int worker) const { return type_of(worker) + (is_entity(worker) ? "/1" : ""); }
   bool is_entity(int worker) const { return workers.at(worker)->has("entity"); }
+  std::optional<std::chrono::milliseconds> expiry_of(int worker) const;
   /// -1: it has none.
   int parent_of(int worker) const;
   int target_of(const Step& step) const { return static_cast<int>(step.number("to") % workers.size()); }
