@@ -146,6 +146,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::registry_file_forgets_stops, "registry_file_forgets_stops", 40, nullptr, play_restarts},
     {Mutation::registry_file_ends_children, "registry_file_ends_children", 40, nullptr, play_restarts},
     {Mutation::inbox_waits_for_no_room, "inbox_waits_for_no_room", 12, nullptr, play_crowded_node},
+    {Mutation::inbox_waits_for_no_room, "inbox_waits_for_no_room", 3000, nullptr, play_program},
     {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},

@@ -21,6 +21,7 @@ class Crowd {
   void visit(const std::vector<std::string>& nodes);
   /// How long it stays after the program's last step.
   Duration aftermath() const { return step_.delay(); }
+  bool has_left() const { return *answers_ == visits_; }
 
  private:
   const Step& step_;

@@ -25,8 +25,9 @@ class Player {
     settle();
     for (const auto& step : program_.root.body) perform(step);
     if (crowd_) wait(crowd_->aftermath());
-    crowd_.reset();
     world_.end_faults();
+    if (crowd_) world_.run_until([this] { return crowd_->has_left(); }, kCallTimeout + 1s);
+    crowd_.reset();
     const bool needs_all = !program_.config("partition_tolerance").empty() || is_guided();
     const auto is_silent = [](const Step& step) { return step.is("vanish"); };
     if (needs_all || std::ranges::count_if(program_.root.body, is_silent) > 1 || has_stopped_all_)

@@ -33,7 +33,11 @@ void start_holds(const Evidence& e, const Action& start) {
     return other.worker == start.worker && !e.recorder.starts_durable(other);
   };
   const bool is_durable = !e.any("start ensure", is_ordinary);
-  if ((is_durable || !e.has_node_fault()) && !e.may_be_removed(start.worker, start.issued, is_durable))
+  // "Until it learns of a stop, it lists the child, and an `ensure` there succeeds without starting one."
+  const bool may_find_stopped = !e.is_calm && start.step->is("ensure") &&
+                                std::ranges::count(e.history.objects, start.number, &Object::child) == 0;
+  if ((is_durable || !e.has_node_fault()) &&
+      !e.may_be_removed(start.worker, may_find_stopped ? Moment() : start.issued, is_durable))
     require(e.remainders[start.worker].exists, "start_holds", start, " has succeeded, and its child is gone");
 }
 
