@@ -21,10 +21,6 @@ const std::string* id_of_activation(const Request& request) {
       request);
 }
 
-bool changes_feed(const Request& request) {
-  return is_one_of<Claim, Erase, Edit, Reset, Renew, Import>(request);
-}
-
 Lane lane_of(const Request& request) {
   if (is_one_of<KeepLease>(request)) return Lane::lease;
   if (is_one_of<Look>(request) || is_about_notes(request)) return Lane::control;
@@ -51,6 +47,8 @@ Lane Lanes::keep_order(const std::string& id, Lane wanted, std::uint64_t number)
                                               [](const Asked& asked) { return asked.ticket.number; });
     PH_CHECK(count == 1 && release.ticket.number == first);
     lane = wanted == Lane::patient_activations ? wanted : Lane::activations;
+    weights_[Lane::releases] -= release.ticket.weight;
+    weights_[lane] += release.ticket.weight;
     lanes_[lane].push_back(std::exchange(release, {.ticket = {.number = first}}));
     skip_moved_releases();
   }
@@ -67,6 +65,7 @@ void Lanes::push(Asked&& asked) {
   auto lane = lane_of(asked.request);
   if (const auto* id = id_of_activation(asked.request)) lane = keep_order(*id, lane, asked.ticket.number);
   if (changes_feed(asked.request)) feed_changes_.push_back(asked.ticket.number);
+  weights_[lane] += asked.ticket.weight;
   lanes_[lane].push_back(std::move(asked));
 }
 
@@ -86,6 +85,7 @@ const Asked* Lanes::ready(Lane lane, Time now) const {
 Asked Lanes::pop(Lane lane) {
   auto asked = std::move(lanes_[lane].front());
   lanes_[lane].pop_front();
+  weights_[lane] -= asked.ticket.weight;
   if (changes_feed(asked.request)) {
     PH_CHECK(feed_changes_.front() == asked.ticket.number);
     feed_changes_.pop_front();

@@ -30,6 +30,11 @@ inline Lane lane_of_activation(Duration patience) {
   return patience <= std::chrono::seconds(10) ? Lane::activations : Lane::patient_activations;
 }
 
+/// Starts and stops of children do, among others.
+inline bool changes_feed(const Request& request) {
+  return is_one_of<Claim, Erase, Edit, Reset, Renew, Import>(request);
+}
+
 template <class T>
 struct ByLane {
   T& operator[](Lane lane) { return all.at(static_cast<std::size_t>(lane)); }
@@ -45,8 +50,7 @@ class Lanes {
   const Asked* ready(Lane lane, Time now) const;
   Asked pop(Lane lane);
   std::size_t size(Lane lane) const { return lanes_[lane].size(); }
-  /// How many requests of the active lane change the feed, as starts and stops of children do.
-  std::size_t feed_changes() const { return feed_changes_.size(); }
+  Weight weight(Lane lane) const { return weights_[lane]; }
   /// When the first request of this lane, or of all, has arrived; kNever: none waits.
   Time oldest(Lane lane) const { return lanes_[lane].empty() ? kNever : lanes_[lane].front().ticket.asked; }
   Time oldest() const;
@@ -62,6 +66,7 @@ class Lanes {
   void skip_moved_releases();
 
   ByLane<std::deque<Asked>> lanes_{};
+  ByLane<Weight> weights_{};
   HashMap<std::string, Deferred> deferred_{};  ///< by id
   std::deque<std::uint64_t> feed_changes_{};   ///< the numbers of those in the active lane
 };

@@ -10,6 +10,7 @@
 #include <span>
 #include <vector>
 
+#include "core/store/queue/asked.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::store {
@@ -20,11 +21,10 @@ class BatchLimit {
  public:
   static constexpr std::int64_t kSmallest = 16;
   static constexpr std::int64_t kLargest = 1'000;
+  static constexpr Duration kTarget = std::chrono::milliseconds(100);
 
   std::size_t requests() const { return static_cast<std::size_t>(limit_); }
-  Duration target() const {
-    return std::max<Duration>(std::chrono::milliseconds(100), 5 * std::ranges::min(fixed_costs_));
-  }
+  Duration target() const { return std::max(kTarget, 5 * std::ranges::min(fixed_costs_)); }
   void on_batch(std::int64_t size, Duration took) {
     if (size <= kSmallest) fixed_costs_ = {took, fixed_costs_[0], fixed_costs_[1]};
     if (2 * size < limit_ && (size <= kSmallest || 2 * took < target())) return;
@@ -37,15 +37,36 @@ class BatchLimit {
   std::array<Duration, 3> fixed_costs_{};  ///< the latest
 };
 
-/// How much longer a backlog takes for each request in it. Only full batches count.
+/// How much longer a backlog takes for each unit of its weight. Only full batches count.
+///
+/// Requests of equal weight can differ in cost, for example by a trigger. So the rate says little about a
+/// burst, which is work that more than doubles a backlog during one batch. A burst is measured by itself,
+/// once the requests ahead of it are done.
 class DrainRate {
  public:
-  /// `taken`: how many of the batch's `size` requests came from this backlog.
-  void on_batch(std::int64_t taken, std::int64_t size, Duration took, Time now) {
-    expire(now - took);
-    if (samples_.size() == kMostSamples) samples_.erase(samples_.begin());
-    samples_.push_back({taken, took, took / size});
+  struct Sample {
+    Weight taken = 0;  ///< from this backlog
+    Duration took{};
+    std::chrono::nanoseconds for_each{};  ///< unit of the whole batch
+  };
+
+  /// `left`: the backlog after the batch. During overload nothing is a burst, or each wave of it would pass.
+  void on_batch(const Sample& sample, Weight left, bool is_overloaded, Time now) {
+    expire(now - sample.took);
     last_ = now;
+    allows_burst_ = !is_overloaded;
+    const auto rate = std::max(for_each_, sample.for_each);
+    const bool meets_burst = !has_burst_ && !samples_.empty() && rate * left > limit_at(rate);
+    has_burst_ = allows_burst_ && (has_burst_ || meets_burst);
+    if (meets_burst) samples_.clear();
+    if (has_burst_ && known_ > 0) {
+      known_ = std::clamp<Weight>(known_ - sample.taken, 0, left);
+      return;
+    }
+    if (samples_.size() == kMostSamples) samples_.erase(samples_.begin());
+    samples_.push_back(sample);
+    has_burst_ = has_burst_ && samples_.size() < kFewestSamples;
+    if (!has_burst_) known_ = left;
     if (samples_.size() < kFewestSamples) return;
     // Work can fall into other batches than its cause. Too low an estimate is the lesser harm, because late
     // work is dropped.
@@ -53,22 +74,24 @@ class DrainRate {
     for_each_ = std::min(average(all), average(all.last(std::min(all.size(), kMostSamples / 3))));
   }
   void expire(Time now) {
-    if (!samples_.empty() && now - last_ > kValid) *this = {};
+    if (last_ != Time() && now - last_ > kValid) *this = {};
   }
   /// Zero while the rate is unknown.
-  Duration time_for(std::size_t requests) const {
-    return std::chrono::duration_cast<Duration>(for_each_ * static_cast<std::int64_t>(requests));
+  Duration time_for(Weight backlog) const {
+    return std::chrono::duration_cast<Duration>(std::min(for_each_ * backlog, limit_at(for_each_)));
   }
 
  private:
   static constexpr std::size_t kFewestSamples = 3;
   static constexpr std::size_t kMostSamples = 36;
   static constexpr Duration kValid = std::chrono::seconds(5);
-  struct Sample {
-    std::int64_t taken = 0;
-    Duration took{};
-    Duration for_each{};
-  };
+  static constexpr Duration kSmallestBurst = std::chrono::seconds(1);
+
+  /// What would take longer is a burst.
+  std::chrono::nanoseconds limit_at(std::chrono::nanoseconds rate) const {
+    if (!allows_burst_) return std::chrono::nanoseconds::max();
+    return std::max<std::chrono::nanoseconds>(kSmallestBurst, 2 * known_ * rate);
+  }
 
   /// The slowest batch may have met an outage, which says nothing about capacity.
   static std::chrono::nanoseconds average(std::span<const Sample> samples) {
@@ -81,6 +104,9 @@ class DrainRate {
   std::vector<Sample> samples_{};
   std::chrono::nanoseconds for_each_{};
   Time last_{};
+  Weight known_ = 0;  ///< of the backlog, without a burst
+  bool allows_burst_ = true;
+  bool has_burst_ = false;  ///< that is not measured yet
 };
 
 }  // namespace processhub::store

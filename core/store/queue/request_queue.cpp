@@ -13,7 +13,7 @@ constexpr std::size_t kBatchBytes = 16U << 20;  // a larger request goes alone
 constexpr std::size_t kDeferredShare = 8;       // of each batch, so that saves cannot starve those lanes
 constexpr std::array kGatedLanes{Lane::active, Lane::sends, Lane::activations, Lane::patient_activations};
 constexpr Duration kOutage = std::chrono::seconds(2);
-constexpr Duration kOverloadIsShown = std::chrono::seconds(10);
+constexpr Duration kOverloadLasts = std::chrono::seconds(10);  // after the last refusal
 
 std::size_t bytes_of(const Changes& changes) {
   auto bytes = changes.record->size();
@@ -34,6 +34,19 @@ std::size_t bytes_of(const Request& request) {
         return 0;
       },
       request);
+}
+
+/// Only the ratios matter, because DrainRate measures the time for each unit.
+Weight weight_of(const Request& request, std::size_t bytes) {
+  constexpr std::size_t kOfFeedChange = 10;
+  constexpr std::size_t kBytesOfUnit = 2'048;
+  std::size_t rows = changes_feed(request) ? kOfFeedChange : 1;
+  if (const auto* commit = std::get_if<Commit>(&request)) {
+    const auto& changes = *commit->changes;
+    rows += changes.entries.size() + changes.sent.size() + changes.taken.size() + changes.keys.size() +
+            (changes.view ? 1 : 0);
+  }
+  return static_cast<Weight>(rows + bytes / kBytesOfUnit);
 }
 
 /// At most so many rows of one table, which a purge will have to delete.
@@ -75,7 +88,8 @@ void Batch::reply() {
 
 void RequestQueue::push(Request&& request, Store::Then&& then, Time now) {
   const auto bytes = bytes_of(request);  // while it is in the cache of the thread that wrote it
-  lanes_.push({std::move(request), {std::move(then), ++pushed_, now, bytes}});
+  const auto weight = weight_of(request, bytes);
+  lanes_.push({std::move(request), {std::move(then), ++pushed_, now, bytes, weight}});
   publish();
 }
 
@@ -123,6 +137,7 @@ void RequestQueue::add(Batch& batch, Asked&& asked) {
     purge->rows = rows_to_purge(purge->writers, std::exchange(rows_since_purge_, 0));
   rows_since_purge_ += rows_of(asked.request);
   filling_.bytes += asked.ticket.bytes;
+  filling_.weight += asked.ticket.weight;
   filling_.oldest = std::min(filling_.oldest, asked.ticket.asked);
   filling_.is_closed = asked.ticket.is_probe;
   batch.requests.push_back(std::move(asked.request));
@@ -136,9 +151,8 @@ void RequestQueue::take_retries(Batch& batch, std::size_t limit) {
 
 void RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
   const auto before = std::ssize(batch.requests);
-  const auto feed_changes = lanes_.feed_changes();
+  const auto weight_before = filling_.weight;
   rates_[lane].expire(now);
-  if (lane == Lane::active) feed_rate_.expire(now);
   const auto* next = lanes_.ready(lane, now);
   for (; next != nullptr && has_room(batch, *next, limit); next = lanes_.ready(lane, now)) {
     if (lane > Lane::active && drops(lane, *next, now))
@@ -147,7 +161,7 @@ void RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
       add(batch, lanes_.pop(lane));
   }
   filling_.taken[lane] += std::ssize(batch.requests) - before;
-  filling_.feed_changes += static_cast<std::int64_t>(feed_changes - lanes_.feed_changes());
+  filling_.taken_weight[lane] += filling_.weight - weight_before;
   filling_.lacks_room[lane] = next != nullptr;
   if (lanes_.size(lane) == 0) dropped_activations_[lane].clear();
 }
@@ -189,6 +203,9 @@ bool RequestQueue::drops(Lane lane, const Asked& asked, Time now) {
 void RequestQueue::finish(Batch& batch, Result<std::vector<Answer>> answers, Duration took, Time now) {
   if (now - filling_.began >= std::max(kOutage, 4 * limit_.target())) spared_ = pushed_;
   dropped_ += batch.dropped.size();
+  if (const auto shed = load(now).shed; std::exchange(shed_at_last_batch_, shed) != shed)
+    overloaded_until_ = now + kOverloadLasts;
+  is_overloaded_ = now < overloaded_until_;
   if (!answers) {
     on_refused(batch, answers.error(), took, now);
   } else if (!batch.requests.empty()) {
@@ -234,7 +251,8 @@ void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
   if (const auto full = limit_.requests(); size > 0 && limit_after_refusal_ >= full) {
     for (const auto lane : kGatedLanes)
       if (filling_.lacks_room[lane] || std::cmp_greater_equal(filling_.taken[lane], full))
-        rate_of_batch(lane).on_batch(filling_.taken[lane], size, took, now);
+        rates_[lane].on_batch({filling_.taken_weight[lane], took, took / filling_.weight},
+                              lanes_.weight(lane), is_overloaded_, now);
   }
   limit_after_refusal_ = std::min<std::size_t>(2 * limit_after_refusal_, BatchLimit::kLargest);
   if (batch.tickets.front().is_probe) parked_.release_refused(retries_);
@@ -259,9 +277,7 @@ void RequestQueue::describe(Look::Answer& look, Time now) {
   if (now < rejection_shown_until_)
     look.findings.push_back({"store_rejects", "the database has rejected " + last_rejection_,
                              "check such values in the handler, or change the index or constraint"});
-  if (const auto shed = load(now).shed; std::exchange(shed_at_last_look_, shed) != shed)
-    overload_shown_until_ = now + kOverloadIsShown;
-  if (now >= overload_shown_until_) return;
+  if (!is_overloaded_) return;
   look.findings.push_back(
       {"store_overloaded",
        "the store gets more work than it can do: this node refuses the excess with `overloaded`",
@@ -270,26 +286,23 @@ void RequestQueue::describe(Look::Answer& look, Time now) {
 
 // -- the expected delay
 
-DrainRate& RequestQueue::rate_of_batch(Lane lane) {
-  return lane == Lane::active && 2 * filling_.feed_changes > filling_.taken[lane] ? feed_rate_ : rates_[lane];
-}
-
 /// What fits into the next batch is no backlog.
 Duration RequestQueue::delay_of(Lane lane) const {
-  const auto size = lanes_.size(lane);
-  if (size <= limit_.requests()) return {};
-  const auto changes = lane == Lane::active ? lanes_.feed_changes() : 0;
-  return std::max(rates_[lane].time_for(size),
-                  rates_[lane].time_for(size - changes) + feed_rate_.time_for(changes));
+  return lanes_.size(lane) <= limit_.requests() ? Duration(0) : rates_[lane].time_for(lanes_.weight(lane));
+}
+
+/// A few costly requests can raise the target far above what the next batches take.
+Duration RequestQueue::time_of_batch() const {
+  return is_overloaded_ ? limit_.target() : BatchLimit::kTarget;
 }
 
 /// The batch of an activation, the one that is under way while its handler runs, that of its save, and one to
 /// spare.
-Duration RequestQueue::time_after_deferral() const { return delay_of(Lane::active) + 4 * limit_.target(); }
+Duration RequestQueue::time_after_deferral() const { return delay_of(Lane::active) + 4 * time_of_batch(); }
 
 void RequestQueue::publish() {
   const auto active = delay_of(Lane::active);
-  const auto of_save = 3 * limit_.target();
+  const auto of_save = 3 * time_of_batch();
   const auto of_deferred = time_after_deferral();
   for (const auto lane : kGatedLanes)
     gates_.lanes[lane].publish(std::max(active, delay_of(lane)),

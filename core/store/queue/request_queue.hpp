@@ -55,7 +55,8 @@ class RequestQueue {
     Time oldest = kNever;
     std::size_t bytes = 0;
     ByLane<std::int64_t> taken{};
-    std::int64_t feed_changes = 0;  ///< among those from the active lane
+    ByLane<Weight> taken_weight{};
+    Weight weight = 0;
     ByLane<bool> lacks_room{};
     bool is_closed = false;
   };
@@ -70,8 +71,8 @@ class RequestQueue {
   void on_done(Batch& batch, Duration took, Time now);
   void reject(Batch& batch, std::string why, Time now);
   void describe(Look::Answer& look, Time now);
-  DrainRate& rate_of_batch(Lane lane);
   Duration delay_of(Lane lane) const;
+  Duration time_of_batch() const;
   Duration time_after_deferral() const;
   void publish();
 
@@ -84,7 +85,6 @@ class RequestQueue {
   BatchLimit limit_{};
   std::size_t limit_after_refusal_ = BatchLimit::kLargest;
   ByLane<DrainRate> rates_{};
-  DrainRate feed_rate_{};  ///< apart, because a change of the feed can cost as much as ten saves
   std::size_t deferred_turn_ = 0;
   std::uint64_t pushed_ = 0;
   std::uint64_t answered_ = 0;
@@ -92,8 +92,9 @@ class RequestQueue {
   std::uint64_t shed_ = 0;    ///< activations and sends that were dropped from a backlog
   std::uint64_t spared_ = 0;  ///< sends up to this number have waited through an outage
   Duration slowest_{};        ///< batch, since the last look
-  std::uint64_t shed_at_last_look_ = 0;
-  Time overload_shown_until_{};
+  std::uint64_t shed_at_last_batch_ = 0;
+  Time overloaded_until_{};
+  bool is_overloaded_ = false;          ///< at the end of the last batch
   std::uint64_t rows_since_purge_ = 0;  ///< that batches may have added
   std::string last_rejection_{};
   Time rejection_shown_until_{};
