@@ -31,7 +31,11 @@ WHERE ($1 = 'always' OR txid_current_if_assigned() IS NULL) AND current_setting(
 
 /// Tells servers apart that a proxy offers at one address.
 constexpr const char* kServerStart =
-    "SELECT extract(epoch FROM pg_postmaster_start_time()), pg_is_in_recovery(), pg_backend_pid()";
+    "SELECT extract(epoch FROM pg_postmaster_start_time()), current_setting('transaction_read_only'), "
+    "pg_backend_pid()";
+
+/// `server`: the answer to kServerStart.
+bool is_writable(const Rows& server) { return server.text(0, 1) == "off"; }
 
 bool is_among(std::string_view state, std::initializer_list<std::string_view> classes) {
   return std::ranges::any_of(classes, [&](std::string_view known) { return state.starts_with(known); });
@@ -56,22 +60,6 @@ void on_notice(void* warning, const PGresult* notice) {
     *static_cast<std::string*>(warning) = libpq().PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
 }
 
-/// libpq would quote what it cannot read, and take the rest of a password for a host or a port.
-void check_address(const std::string& where) {
-  const auto rest = std::string_view(where).substr(where.find("//") + 2);
-  const auto path = rest.substr(0, rest.find('?'));
-  const auto host = path.rfind('@');
-  if (host != std::string_view::npos && path.find(':') < host && path.find_first_of("@/") < host)
-    throw std::runtime_error("the address cannot be read: write @ and / in a password as %40 and %2F");
-  char* error = nullptr;
-  libpq().PQconninfoFree(libpq().PQconninfoParse(where.c_str(), &error));
-  if (error == nullptr) return;
-  std::string why = error;
-  libpq().PQfreemem(error);
-  if (!why.starts_with("invalid URI query parameter")) why = why.substr(0, why.find('"'));
-  throw std::runtime_error("the address cannot be read: " + why.substr(0, why.find_last_not_of(": \n") + 1));
-}
-
 bool is_busy(PGconn* db) {
   return libpq().PQisBusy(db) != 0 && libpq().PQconsumeInput(db) != 0 && libpq().PQisBusy(db) != 0;
 }
@@ -87,7 +75,7 @@ bool stays_silent(PGconn* db) {
 
 Connection::Connection(std::string where) : where_(std::move(where)) {
   if (const auto usable = libpq().check(); !usable) throw std::runtime_error(usable.error().message);
-  check_address(where_);
+  hosts_ = hosts_of(where_);
 }
 
 void Connection::fail(const Rows& error) const {
@@ -107,40 +95,72 @@ void Connection::fail(const Rows& error) const {
 }
 
 /// The address overrides what stands before it. The kernel alone would wait two hours for a dead host.
-Connection::Session Connection::new_session() const {
-  const std::array<std::pair<const char*, const char*>, 8> settings{{{"target_session_attrs", "read-write"},
-                                                                     {"connect_timeout", "5"},
-                                                                     {"keepalives_idle", "5"},
-                                                                     {"keepalives_interval", "2"},
-                                                                     {"keepalives_count", "5"},
-                                                                     {"tcp_user_timeout", "15000"},
-                                                                     {"dbname", where_.c_str()},
-                                                                     {"application_name", "processhub"}}};
+/// libpq's own test for a writable server believes a pooler, which repeats what its first server has
+/// reported.
+Connection::Session Connection::new_session(const Host& host) const {
+  const std::array<std::pair<const char*, const char*>, 12> settings{
+      {{"target_session_attrs", "read-write"},
+       {"connect_timeout", "5"},
+       {"keepalives_idle", "5"},
+       {"keepalives_interval", "2"},
+       {"keepalives_count", "5"},
+       {"tcp_user_timeout", "15000"},
+       {"dbname", where_.c_str()},
+       {"host", host.name.c_str()},
+       {"hostaddr", host.number.c_str()},
+       {"port", host.port.c_str()},
+       {"target_session_attrs", host.is_named() ? "any" : ""},
+       {"application_name", "processhub"}}};
   std::array<const char*, settings.size() + 1> keys{};
   auto values = keys;
   for (std::size_t i = 0; i < settings.size(); ++i) std::tie(keys.at(i), values.at(i)) = settings.at(i);
   return Session(libpq().PQconnectdbParams(keys.data(), values.data(), 1));
 }
 
-/// A pooler accepts a connection even if its server hangs.
-bool Connection::leads_elsewhere() const {
-  const auto other = new_session();
-  if (libpq().PQsendQuery(other.get(), kServerStart) == 0) return false;
+/// When the server at `host` started; empty if it is not writable or does not answer. A pooler accepts a
+/// connection even if its server hangs.
+std::string Connection::writable_server_at(const Host& host) const {
+  const auto other = new_session(host);
+  if (libpq().PQsendQuery(other.get(), kServerStart) == 0) return {};
   for (int silent = 0; is_busy(other.get());)
-    if (interrupted_.load() || (stays_silent(other.get()) && ++silent == kPatientPolls)) return false;
+    if (interrupted_.load() || (stays_silent(other.get()) && ++silent == kPatientPolls)) return {};
   const Rows server(libpq().PQgetResult(other.get()));
-  return server.count() == 1 && server.text(0, 0) != server_ && server.text(0, 1) == "f";
+  return std::string(server.count() == 1 && is_writable(server) ? server.text(0, 0) : "");
+}
+
+bool Connection::leads_elsewhere() const {
+  for (const auto& host : hosts_)
+    if (const auto server = writable_server_at(host); !server.empty()) return server != server_;
+  return false;
 }
 
 void Connection::connect() {
+  std::string reasons;
+  for (const auto& host : hosts_) {
+    try {
+      return connect_to(host);
+    } catch (const StatementRefused&) {
+      throw;
+    } catch (const std::runtime_error& e) {
+      close();
+      reasons += (reasons.empty() ? "" : "; ") + std::string(e.what());
+    }
+  }
+  throw ServerAway(reasons);
+}
+
+void Connection::connect_to(const Host& host) {
   close();
-  db_ = new_session();
+  db_ = new_session(host);
   if (!is_open()) fail();
   libpq().PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
   libpq().PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
   // A blocking send to a server that hangs would never return.
   if (libpq().PQsetnonblocking(db_.get(), 1) != 0) fail();
   const auto server = ask(kServerStart);
+  if (!is_writable(server))
+    throw ServerAway(std::string("connection to server at \"") + libpq().PQhost(db_.get()) + "\", port " +
+                     libpq().PQport(db_.get()) + " failed: session is read-only");
   server_ = server.text(0, 0);
   // A pooler makes up the process id that it announces.
   has_own_session_ = std::cmp_equal(server.number(0, 2), libpq().PQbackendPID(db_.get()));

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/base/text/strings.hpp"
+#include "core/store/postgresql/address.hpp"
 #include "core/store/postgresql/libpq.hpp"
 #include "core/store/row_text.hpp"
 #include "core/store/store.hpp"
@@ -107,6 +108,7 @@ class Connection {
   /// `where`: a URI as libpq takes it. It is closed until connect().
   explicit Connection(std::string where);
   bool is_open() const { return libpq().PQstatus(db_.get()) == CONNECTION_OK; }
+  /// To the first host of the address whose server is writable.
   void connect();
   void close();
   /// `then` is called by finish(), once the transaction has committed.
@@ -145,7 +147,9 @@ class Connection {
   };
   using Session = std::unique_ptr<PGconn, Finish>;
 
-  Session new_session() const;
+  Session new_session(const Host& host) const;
+  void connect_to(const Host& host);
+  std::string writable_server_at(const Host& host) const;
   bool leads_elsewhere() const;
   [[noreturn]] void fail(const Rows& error = Rows(nullptr)) const;
   bool is_in_transaction() const { return libpq().PQtransactionStatus(db_.get()) != PQTRANS_IDLE; }
@@ -157,6 +161,7 @@ class Connection {
   void check(const std::vector<Rows>& results);
 
   const std::string where_;
+  std::vector<Host> hosts_{};
   std::string warning_{};
   Session db_{};
   std::string server_{};  ///< when it started; empty: not known yet

@@ -30,9 +30,11 @@ struct Libpq : SharedLibrary {
   PH_IMPORT(PQgetisnull);
   PH_IMPORT(PQgetlength);
   PH_IMPORT(PQgetvalue);
+  PH_IMPORT(PQhost);
   PH_IMPORT(PQisBusy);
   PH_IMPORT(PQntuples);
   PH_IMPORT(PQpipelineSync);
+  PH_IMPORT(PQport);
   PH_IMPORT(PQresultErrorField);
   PH_IMPORT(PQresultErrorMessage);
   PH_IMPORT(PQresultStatus);
