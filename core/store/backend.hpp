@@ -48,6 +48,10 @@ class Reader : public Snapshot {
   virtual void interrupt() = 0;
 };
 
+/// Such a request may be too large for the disk, or too long for a timeout, and its retries would hold up all
+/// others. So it gets a batch of its own, and a backend gives it up and answers with the cause.
+inline bool is_bulk(const Request& request) { return is_one_of<Import, Upgrade>(request); }
+
 /// One thread uses it.
 class Backend {
  public:

@@ -215,7 +215,7 @@ struct Locked {
   std::string why = "it waits for a lock";
 };
 
-/// From the queue, for a Commit or a Send: the database will never take these values, and has stored nothing.
+/// For a Commit, a Send or an Import: the database does not take these values, and has stored nothing.
 struct Rejected {
   static constexpr Outcome outcome = Outcome::rejected;
   std::string why{};

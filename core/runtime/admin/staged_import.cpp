@@ -101,7 +101,10 @@ void check_entries(const AdminHub& hub, store::Contents::Owner& owner, bool leni
     throw BadRequest("an entry of '" + owner.id + "' does not fit its class: " + good.error().message);
 }
 
-AdminResult end_of_import(const store::Import::Answer& answer, const StagedImport::Whole& whole) {
+AdminResult end_of_import(store::Answer any, const StagedImport::Whole& whole) {
+  if (const auto* rejected = get_if<store::Rejected>(&any))
+    return error_reply({ErrorCode::refused, "nothing was imported: " + rejected->why});
+  const auto& answer = store::answer_to<store::Import>(any);
   if (answer.outcome == store::Outcome::done)
     return {0, bytes_of(whole.outdated_views == 0 ? Json() : Json{{"outdated_views", whole.outdated_views}})};
   if (answer.outcome == store::Outcome::conflict &&
@@ -140,9 +143,9 @@ void stored::import_all(AdminAsked& r) {
   for (auto& owner : whole.contents->owners)
     if (!owner.entries.empty()) check_entries(r.hub, owner, lenient);
   if (lacks_store(r.hub.store(), r.answer)) return;
-  r.hub.store()->ask(
-      store::Import{whole.contents},
-      [answer = r.answer, whole](const store::Import::Answer& said) { answer(end_of_import(said, whole)); });
+  r.hub.store()->ask_any(store::Import{whole.contents}, [answer = r.answer, whole](store::Answer said) {
+    answer(end_of_import(std::move(said), whole));
+  });
 }
 
 }  // namespace processhub::runtime

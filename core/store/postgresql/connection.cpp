@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kLockNotAvailable = "55P03";
 constexpr std::string_view kUndefinedFunction = "42883";
+constexpr std::string_view kTransactionTimeout = "25P04";
 constexpr int kPollMs = 100;
 constexpr int kPatientPolls = 5'000 / kPollMs;
 
@@ -85,6 +86,8 @@ void Connection::fail(const Rows& error) const {
   std::erase(why, '\t');  // libpq indents its hints
   std::replace(why.begin(), why.end(), '\n', ' ');
   while (!why.empty() && why.back() == ' ') why.pop_back();
+  // It ends the session, but a smaller batch may pass.
+  if (error.state() == kTransactionTimeout) throw StatementRefused(why);
   if (!is_open()) throw ServerAway(why);
   if (error.state() == kUndefinedFunction) throw UnknownFunction(why);
   // The stop before a wraparound of transaction ids has the SQLSTATE of a value that is too long.

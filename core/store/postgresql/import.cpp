@@ -176,10 +176,15 @@ Import::Answer import_contents(Connection& db, std::uint32_t format, const Conte
   db.await_standby();
   db.finish();
   return answer;
-} catch (const LockedOut& e) {
-  throw std::runtime_error(e.what());  // after which the connection is closed, and with it the transaction
-} catch (const UnknownFunction& e) {
-  throw std::runtime_error(e.what());
+} catch (const LockedOut&) {
+  throw std::runtime_error("another session holds a lock on the store's tables");
+}
+
+/// An attempt that is still committing has locked the row.
+bool is_imported(Connection& db, const Contents& contents) {
+  db.always_await_standby();
+  const auto names = db.ask("SELECT value FROM processhub_counters WHERE name = 'import' FOR SHARE");
+  return names.count() == 1 && names.number(0, 0) == contents.name;
 }
 
 }  // namespace processhub::store

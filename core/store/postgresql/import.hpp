@@ -5,6 +5,9 @@
 
 namespace processhub::store {
 
+/// After an exception, its transaction may be open.
 Import::Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents);
+/// Whether an attempt has committed although it has thrown.
+bool is_imported(Connection& db, const Contents& contents);
 
 }  // namespace processhub::store

@@ -278,8 +278,37 @@ class PostgresqlBackend final : public Backend {
   Answer carry_out_in_steps(const Request& request) {
     if (const auto* read = std::get_if<ReadNotes>(&request)) return read_notes(db_, *read);
     if (const auto* put = std::get_if<PutNote>(&request)) return put_note(db_, *put);
-    if (const auto* all = std::get_if<Import>(&request)) return import_contents(db_, format_, *all->contents);
-    auto answer = upgrade_tables(db_, id_, std::get<Upgrade>(request));
+    return carry_out_bulk(request);
+  }
+
+  /// It gets two attempts, because one may meet a failover. A lost connection counts too: a server or a
+  /// pooler closes it when a transaction lasts too long, or when the log's disk is full.
+  Answer carry_out_bulk(const Request& request) {
+    const bool gives_up = bulk_failures_ == 2;
+    try {
+      const auto* all = std::get_if<Import>(&request);
+      auto answer = all != nullptr ? carry_out_import(*all->contents, gives_up)
+                                   : carry_out_upgrade(std::get<Upgrade>(request), gives_up);
+      bulk_failures_ = 0;
+      return answer;
+    } catch (const std::runtime_error& e) {
+      if (!gives_up) {
+        ++bulk_failures_;
+        bulk_failure_ = e.what();
+      }
+      throw std::runtime_error(e.what());  // which closes the connection, and has this batch retried next
+    }
+  }
+
+  Answer carry_out_import(const Contents& contents, bool gives_up) {
+    if (!gives_up) return import_contents(db_, format_, contents);
+    return is_imported(db_, contents) ? Answer(Import::Answer{}) : Rejected{bulk_failure_};
+  }
+
+  Answer carry_out_upgrade(const Upgrade& request, bool gives_up) {
+    if (gives_up && read_format(db_, id_) < kLatestFormat)
+      return Upgrade::Answer{Outcome::unknown, {}, bulk_failure_};
+    auto answer = upgrade_tables(db_, id_, request);
     if (answer.outcome == Outcome::done) format_ = kLatestFormat;
     return answer;
   }
@@ -334,6 +363,8 @@ WHERE changed > $1 ORDER BY changed LIMIT $2)sql";
   bool suspects_stall_ = false;
   int polls_to_report_restore_ = 0;
   // Of the current batch.
+  int bulk_failures_ = 0;
+  std::string bulk_failure_{};  ///< the last one
   std::vector<Answer> answers_{};
   Tasks tasks_{};
   Step step_ = Step::saves;

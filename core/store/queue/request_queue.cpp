@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
+#include "core/store/backend.hpp"
 
 namespace processhub::store {
 
@@ -73,6 +74,8 @@ bool may_be_rejected(const Request& request) {
   return changes.view || !changes.sent.empty() || !changes.keys.empty() || !changes.entries.empty();
 }
 
+bool goes_alone(const Asked& asked) { return asked.ticket.is_probe || is_bulk(asked.request); }
+
 }  // namespace
 
 /// The dropped requests come last, because a client's flush waits only for its latest send.
@@ -127,7 +130,7 @@ void RequestQueue::fill(Batch& batch, Time now) {
 
 bool RequestQueue::has_room(const Batch& batch, const Asked& next, std::size_t limit) const {
   if (batch.requests.empty()) return true;
-  return !filling_.is_closed && batch.requests.size() < limit && !next.ticket.is_probe &&
+  return !filling_.is_closed && batch.requests.size() < limit && !goes_alone(next) &&
          filling_.bytes + next.ticket.bytes <= kBatchBytes;
 }
 
@@ -139,7 +142,7 @@ void RequestQueue::add(Batch& batch, Asked&& asked) {
   filling_.bytes += asked.ticket.bytes;
   filling_.weight += asked.ticket.weight;
   filling_.oldest = std::min(filling_.oldest, asked.ticket.asked);
-  filling_.is_closed = asked.ticket.is_probe;
+  filling_.is_closed = goes_alone(asked);
   batch.requests.push_back(std::move(asked.request));
   batch.tickets.push_back(std::move(asked.ticket));
 }

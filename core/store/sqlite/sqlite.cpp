@@ -13,7 +13,7 @@ Sqlite::Sqlite(const std::string& path, int mode) {
   db_.reset(db);
   if (code != SQLITE_OK) fail();
   sqlite3_extended_result_codes(db, 1);
-  sqlite3_busy_timeout(db, 5'000);
+  sqlite3_busy_timeout(db, kBusyTimeoutMs);
 }
 
 void Sqlite::fail() const {

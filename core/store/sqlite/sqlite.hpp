@@ -24,6 +24,8 @@ class SqliteError : public std::runtime_error {
 
 class Sqlite {
  public:
+  static constexpr int kBusyTimeoutMs = 5'000;
+
   explicit Sqlite(const std::string& path, int mode = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
   void run(const char* sql);
   std::int64_t number(const char* sql);

@@ -47,8 +47,6 @@ ErrorCode code_of_failure(const std::exception& e) {
   return lies_in_value ? ErrorCode::invalid : ErrorCode::unknown;
 }
 
-bool has_upgrade(const std::vector<Request>& batch) { return std::ranges::any_of(batch, is_one_of<Upgrade>); }
-
 /// A reader of a write-ahead log holds up no writer, and needs no lock.
 class SqliteSnapshot final : public Snapshot {
  public:
@@ -132,6 +130,8 @@ class SqliteBackend final : public Backend {
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
     const FileLock::Held locked(lock_, kLockForBatch);
     check_identity();
+    const bool has_bulk = std::ranges::any_of(batch, is_bulk);
+    if (has_bulk) empty_log();
     db_->run("BEGIN IMMEDIATE");
     try {
       rules_->begin();
@@ -141,13 +141,14 @@ class SqliteBackend final : public Backend {
       rules_->end(true);
       db_->run("COMMIT");
       format_ = rules_->format();
-      if (has_upgrade(batch)) upgrade_failure_.clear();
+      if (has_bulk) bulk_failure_.clear();
       return answers;
     } catch (const std::exception& e) {
-      if (has_upgrade(batch)) upgrade_failure_ = e.what();
       rules_->end(false);
       sqlite3_exec(db_->get(), "ROLLBACK", nullptr, nullptr, nullptr);
-      throw;
+      if (!has_bulk) throw;
+      bulk_failure_ = e.what();
+      throw std::runtime_error(e.what());  // which has this batch retried next
     }
   } catch (const std::exception& e) {
     const auto code = code_of_failure(e);
@@ -155,12 +156,19 @@ class SqliteBackend final : public Backend {
   }
 
  private:
-  /// An upgrade is tried only once. If the disk lacks room for it, retries would hold up all other requests.
+  /// A bulk request gets one attempt.
   Answer judge(const Request& request) {
-    if (!upgrade_failure_.empty() && std::holds_alternative<Upgrade>(request) &&
-        rules_->format() < kLatestFormat)
-      return Upgrade::Answer{Outcome::unknown, {}, upgrade_failure_};
+    if (!bulk_failure_.empty() && is_one_of<Import>(request)) return Rejected{bulk_failure_};
+    if (!bulk_failure_.empty() && is_one_of<Upgrade>(request) && rules_->format() < kLatestFormat)
+      return Upgrade::Answer{Outcome::unknown, {}, bulk_failure_};
     return rules_->judge(request);
+  }
+  /// After a failed attempt this frees the disk, which takes no room if the log was empty before that
+  /// attempt. A reader prevents it, and is not worth a wait.
+  void empty_log() {
+    sqlite3_busy_timeout(db_->get(), 0);
+    sqlite3_wal_checkpoint_v2(db_->get(), nullptr, SQLITE_CHECKPOINT_TRUNCATE, nullptr, nullptr);
+    sqlite3_busy_timeout(db_->get(), Sqlite::kBusyTimeoutMs);
   }
   void remember_identity() {
     struct stat about {};
@@ -177,7 +185,7 @@ class SqliteBackend final : public Backend {
 
   const std::string path_;
   std::string id_{};
-  std::string upgrade_failure_{};
+  std::string bulk_failure_{};
   std::atomic<std::uint32_t> format_{1};
   FileLock lock_;
   std::optional<Sqlite> db_{};

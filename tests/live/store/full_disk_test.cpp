@@ -85,6 +85,32 @@ TEST_CASE("store: while its disk is full calls wait and say why, and nothing is 
         Json::parse("[{\"first\": 1, \"last\": " + std::to_string(number) + "}]"));
 }
 
+TEST_CASE("store: an import that the disk cannot hold fails with the cause, and leaves the disk free") {
+  const Node node;
+  if (node.endpoint().empty()) {
+    MESSAGE("skipped: this machine lets nobody mount a disk");
+    return;
+  }
+  REQUIRE(node.ask({"ensure", "ada", "--type", "ledger", "--durable"}).exit == 0);
+  const live::TempDir folder;
+  const auto import_carts = [&](int count) {
+    std::string lines;
+    for (int number = 0; number < count; ++number)
+      lines +=
+          Json{{"entity", "cart/" + std::to_string(number)}, {"state", {{"note", std::string(4'000, 'n')}}}}
+              .dump() +
+          '\n';
+    return node.ask({"import", folder.write("carts.jsonl", lines)});
+  };
+  const auto failed = import_carts(1'000);
+  CHECK(failed.exit == live::said_no);
+  CHECK_MESSAGE(failed.out.find("nothing was imported: database or disk is full") != std::string::npos,
+                failed.out);
+  CHECK(node.book(1, "20s").at("number") == 1);
+  CHECK(node.run("head -c 500000 /dev/zero > other && rm other") == 0);
+  CHECK(import_carts(10).exit == 0);
+}
+
 TEST_CASE("store: a node that cannot write to its store does not start, and says why") {
   const live::TempDir folder;
   const auto disk = (folder.path() / "disk").string();

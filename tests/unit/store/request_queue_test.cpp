@@ -370,6 +370,14 @@ TEST_CASE("store queue: overload is refused early, whatever the work costs") {
   }
 }
 
+TEST_CASE("store queue: an import or an upgrade shares its batch with nothing") {
+  Driver store;
+  for (const Request& request :
+       {Request(commit("e/1")), Request(Import{}), Request(Upgrade{}), Request(commit("e/2"))})
+    store.ask(request);
+  CHECK(store.drain() == 4);
+}
+
 TEST_CASE(
     "store queue: the requests of an entity are answered once and in order, whatever is locked or refused") {
   for (unsigned seed = 1; seed <= 20; ++seed) {

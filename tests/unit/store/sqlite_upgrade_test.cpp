@@ -109,6 +109,20 @@ TEST_CASE("sqlite upgrade: a failure is reported, and the rest of the batch is c
   CHECK(Sqlite(old.file).number("SELECT count(*) FROM ids") == 1);
 }
 
+TEST_CASE("sqlite import: a failure is reported, and a later import may succeed") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  const auto backend = open(file);
+  Sqlite(file).run("CREATE TRIGGER fail AFTER INSERT ON messages BEGIN SELECT RAISE(ABORT, 'no room'); END");
+  const Import all{std::make_shared<const Contents>(Contents{.name = 1, .messages = {{"e/1", 0, "tag"}}})};
+  CHECK(backend->carry_out({all}).error().code == ErrorCode::unknown);
+  CHECK(get<Rejected>(backend->carry_out({all}).value().at(0)).why == "no room");
+
+  Sqlite(file).run("DROP TRIGGER fail");
+  CHECK(ask(*backend, all).outcome == Outcome::done);
+  CHECK(ask(*backend, ReadInbox{"e/1"}).messages.size() == 1);
+}
+
 TEST_CASE("sqlite upgrade: it is refused while a node that is not ready uses the store") {
   const OldStore old(2);
   const auto backend = open(old.file);
