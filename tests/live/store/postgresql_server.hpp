@@ -80,10 +80,22 @@ class Server {
     for (const auto pid : std::exchange(paused_, {})) ::kill(pid, SIGCONT);
   }
   void start() {
-    process_.emplace(
-        run({program("postgres"), "-D", data(), "-k", folder_.path(), "-c", "listen_addresses="}));
+    process_.emplace(run({program("postgres"), "-D", data(), "-k", folder_.path(), "-h", host_, "-p",
+                          port_.empty() ? "5432" : port_}));
     REQUIRE(eventually(
         [&] { return processhub::store::open_postgresql(where(), "probe").ok() || refuses_hub(); }, 60s));
+  }
+  /// It also listens on TCP, where it demands TLS and a password. Needs server.crt and server.key in
+  /// folder().
+  void restart_with_tls(std::string host, std::string port) {
+    stop();
+    REQUIRE(live::run_program({"/bin/chown", "--reference", data(), folder() / "server.key"}).exit == 0);
+    std::ofstream(data() + "/pg_hba.conf") << "local all all trust\nhostssl all all all scram-sha-256\n";
+    std::ofstream(data() + "/postgresql.conf", std::ios::app)
+        << "ssl = on\nssl_cert_file = '../server.crt'\nssl_key_file = '../server.key'\n";
+    host_ = std::move(host);
+    port_ = std::move(port);
+    start();
   }
   /// As in a restart of the machine: clients are cut off.
   void stop() {
@@ -143,7 +155,7 @@ class Server {
   std::string where(const std::string& database = "postgres") const {
     std::string host;
     for (const char c : folder_.path().string()) host += c == '/' ? std::string("%2F") : std::string(1, c);
-    return "postgresql://hub@/" + database + "?host=" + host;
+    return "postgresql://hub@/" + database + "?host=" + host + (port_.empty() ? "" : "&port=" + port_);
   }
 
  private:
@@ -163,6 +175,8 @@ class Server {
   }
 
   live::TempDir folder_{};
+  std::string host_{};  ///< empty: no TCP
+  std::string port_{};
   std::vector<std::string> as_user_{};
   std::optional<Process> process_{};
   std::vector<pid_t> paused_{};
