@@ -1,29 +1,8 @@
 #include "tools/hub-sim/programs/crowd.hpp"
 
+#include "tools/hub-sim/programs/interpreter/guest.hpp"
+
 namespace processhub::programs {
-
-namespace {
-
-struct Visit {
-  using ph_answer = void;
-  bool lingers = false;
-  PROCESSHUB_FIELDS(lingers)
-};
-
-struct Guest : Worker {
-  static void handlers(Handlers<Guest>& h) { h.on<&Guest::visit>(); }
-  int& state() { return visits; }
-  Task<> visit(Visit m) {
-    ++visits;
-    // Longer than a node waits for an eviction before it refuses calls.
-    if (m.lingers) co_await ctx().sleep(std::chrono::milliseconds(800));
-  }
-  int visits = 0;
-};
-
-}  // namespace
-
-void add_guests(WorkerTypes& types) { types.entity<Guest>("guest", {.durable = true}); }
 
 /// It limits its open calls, so that only a `size` or `busy` guests overload a node.
 void Crowd::visit(const std::vector<std::string>& nodes) {

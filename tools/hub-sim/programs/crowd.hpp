@@ -9,8 +9,6 @@
 
 namespace processhub::programs {
 
-void add_guests(WorkerTypes& types);
-
 class Crowd {
  public:
   static constexpr std::chrono::milliseconds kPeriod{50};

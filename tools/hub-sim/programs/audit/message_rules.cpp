@@ -39,13 +39,13 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
   if (e.meets_leave(request)) return;  // "The hub stopped while the request was in flight."
   using enum ErrorCode;
   const auto code = request.error->code;
-  // A failed child gives `stopped`, which `retry` repeats "with pauses from 10 ms to 500 ms, until the
-  // timeout". Other calls can queue behind that caller.
+  // A call with `retry`, or to a durable child, is repeated if "the child is failed, until the timeout".
+  // Other requests can queue behind that caller.
   const auto waits_for_failed = [&](const Action& call) {
-    return call.origin != nullptr && call.step->has("retry") && call.ended > call.issued + 3s &&
-           e.may_be_failed(call.worker);
+    return call.origin != nullptr && call.ended > call.issued + 3s && e.may_be_failed(call.worker) &&
+           (call.step->has("retry") || e.worker(call.worker).has("durable"));
   };
-  if (e.any("call", waits_for_failed)) return;
+  if (e.any("call call_all", waits_for_failed)) return;
   if (code == timeout && request.step->has("retry") && e.may_be_failed(request.worker)) return;
   require(code != timeout && code != overloaded && code != system, "fails_for_a_cause", request,
           " ends with ", request.error->message);
@@ -85,6 +85,10 @@ void refusal_is_true(const Evidence& e, const Action& call) {
     return one.message == call.message && !is_not_handled(one);
   };
   if (e.any("call", may_be_handled)) return;
+  // An error "is `unknown` if an earlier attempt may have been handled". The simulator's late copy is such an
+  // attempt, but no caller knows of it, and a failed start leaves no record that would refuse it.
+  if (call.error->code == ErrorCode::start_failed && e.recorder.program.root.part("faults").has("late_copy"))
+    return;
   for (const auto* run : e.runs_of(call))
     require(run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes,
             "refusal_is_true", call, " was handled, but ends with ", call.error->message);
@@ -161,7 +165,8 @@ bool may_be_without_effect(const Evidence& e, const Action& message) {
   };
   if (step.is("remind") && step.has("shared") && e.any("remind forget_reminder", replaces)) return true;
   // A reminder without a handler "waits likewise, also after a rollback".
-  if (step.is("remind") && step.text("misfit") == "name") return true;
+  if (step.is("remind") && step.has("misfit") && (step.text("misfit") == "name" || form_of(step) == "raw"))
+    return true;
   // "The idempotency key cannot be stored, for example because the receiver is not durable", and "If the
   // store refuses the message of a worker that is not durable, the message is a dead letter" in the log.
   const auto is_ordinary = [&](const Action& start) {

@@ -136,8 +136,10 @@ void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations)
   for (const auto& one : incarnations) {
     const auto input = std::ranges::find_if(inputs, [&](const Action* begin) {
       const auto delay = begin->step->has("sent") ? begin->step->delay() : 0ms;
+      // "A delayed input joins the inbox when it is due and a node runs its type."
+      const bool may_be_late = !begin->has_succeeded() || (delay > 0ms && !e.is_calm);
       return begin->issued + delay < one.began + 1ms &&
-             (!begin->has_succeeded() || begin->ended + delay + 1ms + e.recorder.slack > free_from);
+             (may_be_late || begin->ended + delay + 1ms + e.recorder.slack > free_from);
     });
     require(input != inputs.end(), "starts_once", e.name(), " has started without a new input");
     inputs.erase(input);

@@ -1,5 +1,5 @@
 // The classes that give an Interpreter its state, and their registration.
-#include "tools/hub-sim/programs/crowd.hpp"
+#include "tools/hub-sim/programs/interpreter/guest.hpp"
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
 #include "tools/hub-sim/programs/interpreter/workflows.hpp"
 
@@ -169,7 +169,7 @@ WorkerTypes types_of(Recorder& recorder, bool is_old) {
     types.add(std::move(type));
   }
   add_workflows(types, recorder);
-  if (recorder.program.root.part("crowd").is("crowd")) add_guests(types);
+  if (recorder.program.root.part("crowd").is("crowd")) types.entity<Guest>("guest", {.durable = true});
   return types;
 }
 
