@@ -106,7 +106,7 @@ TEST_CASE(
 }
 
 TEST_CASE("workflow changes: a patch name has one answer, and a stored journal keeps what it has recorded") {
-  const auto with_names = [](std::string first, std::string second) -> Function {
+  const auto with_names = [](const std::string& first, const std::string& second) -> Function {
     return [first, second](ph::Steps& steps) -> Text {
       std::string answers = first.empty() ? "" : steps.patched(first) ? "y" : "n";
       for (int round = 0; round < 2; ++round) {

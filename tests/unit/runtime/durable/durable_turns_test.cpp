@@ -192,7 +192,8 @@ TEST_CASE(
   REQUIRE(node.call<Total>(Add{5}));
   const auto spoilt = node.call(Spoil{});
   REQUIRE_FALSE(spoilt);
-  CHECK(spoilt.error() == Error{ErrorCode::worker_crashed, "nothing was done: spoilt"});
+  CHECK(spoilt.error() ==
+        Error{ErrorCode::worker_crashed, "nothing was done: state() or the view threw an exception: spoilt"});
   CHECK(node.total() == 5);
 }
 
