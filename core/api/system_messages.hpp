@@ -21,6 +21,7 @@ enum class MessageKind : std::uint8_t {
   wake,          ///< a workflow goes on if it can
   replay,        ///< reads earlier publications, with a ReplayRequest
   keyed,         ///< the envelope of an idempotency key, until it is opened
+  missed,        ///< a Missed
 };
 
 struct SystemMessage {
@@ -45,6 +46,7 @@ inline constexpr auto kSystemMessages = std::to_array<SystemMessage>({
     {MessageKind::wake, "ph.wake"},
     {.kind = MessageKind::replay, .name = "ph.replay", .is_for_core = true},
     {.kind = MessageKind::keyed, .name = "ph.keyed", .is_for_core = true},
+    {MessageKind::missed, "ph.missed"},
 });
 
 constexpr const SystemMessage& traits_of(MessageKind kind) {

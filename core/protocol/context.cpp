@@ -58,6 +58,7 @@ template void Context::emit(effect::CompleteLock&&);
 template void Context::emit(effect::ChildrenArrived&&);
 template void Context::emit(effect::UserEvent&&);
 template void Context::emit(effect::TopicDelivery&&);
+template void Context::emit(effect::TopicLoss&&);
 template void Context::emit(effect::Log&&);
 template void Context::emit(effect::AdminQuery&&);
 template void Context::emit(effect::Terminate&&);

@@ -239,6 +239,11 @@ struct TopicDelivery {
   std::uint64_t subscription = 0;
   std::shared_ptr<const TopicMessage> message{};
 };
+/// The same for a loss, in its place among the publications.
+struct TopicLoss {
+  std::uint64_t subscription = 0;
+  Missed missed{};
+};
 struct Log {
   LogPart part = LogPart::hub;
   LogLevel level = LogLevel::info;
@@ -277,7 +282,7 @@ using Effect =
           effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
           effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard,
           effect::AskToMove, effect::PostMessages, effect::CompleteCalls, effect::MemberOffers,
-          effect::EvictIdle>;
+          effect::EvictIdle, effect::TopicLoss>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

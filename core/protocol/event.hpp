@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/api/losses.hpp"
 #include "core/api/requests.hpp"
 #include "core/api/rights.hpp"
 #include "core/base/one_of.hpp"
@@ -186,6 +187,12 @@ struct UnsubscribeTopic {
   std::uint64_t key = 0;
   std::string pattern{};  ///< empty: all of them
 };
+/// A queue outside the event loop has dropped publications. This is only for the operator.
+struct PublicationsDropped {
+  LossPlace place = LossPlace::program;
+  std::uint64_t count = 0;
+  std::string subscriber{};  ///< for the log, such as a pattern
+};
 /// A subscription of the program gets a message without a topic, behind all publications so far. Its body is
 /// their TopicPosition.
 struct AskTopicPosition {
@@ -324,7 +331,8 @@ using EventWith =
           event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
           event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered, event::Saved,
           event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
-          event::EntityResized, event::HostReadiness, event::AskTopicPosition, event::Submitted<Requests>...>;
+          event::EntityResized, event::HostReadiness, event::AskTopicPosition, event::PublicationsDropped,
+          event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/api/losses.hpp"
 #include "core/store/store.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
@@ -95,6 +96,8 @@ struct Meters {
   Histogram query_time{};  ///< of those that this node has run
   std::uint64_t queries_failed = 0;
   std::uint64_t entities_expired = 0;
+  std::array<std::uint64_t, kLossPlaces> publications_missed{};  ///< by LossPlace
+  std::array<std::uint64_t, kLossPlaces> topic_gaps{};           ///< losses whose size is unknown
   Gauges now{};
 };
 

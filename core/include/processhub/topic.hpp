@@ -2,9 +2,8 @@
 // is tokens between dots, `orders.eu.new`; in a pattern `*` stands for one token and `>`, at the end, for one
 // or more: `orders.*.new`, `orders.>`.
 //
-// Lossy by default: a message is sent once, and what a subscriber did not get shows as `missed` of the next
-// one. With `reliable` its node keeps it for a while, and nodes that did not get it ask for it. Order: what
-// one node publishes arrives in that order, reliable messages and others each for themselves.
+// A subscriber gets each publication of a node once and in order, or learns that it has missed it. Reliable
+// and lossy publications are each ordered among themselves. Plain values; any thread.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +43,44 @@ struct TopicMessage {
       return {ErrorCode::no_such_message,
               "'" + message + "' is not a '" + std::string(message_name<M>()) + "'"};
     return PROCESSHUB_DETAIL_LEVEL_5 ? detail::decode_owned<M>(body) : processhub::decode<M>(body);
+  }
+};
+
+/// Publications that a subscriber will never get. A worker handles it with `void f(const ph::Missed&)`, and a
+/// program passes such a function to subscribe().
+struct Missed {
+  static constexpr std::string_view ph_name = "ph.missed";
+
+  std::string topic{};      ///< empty unless it is exact
+  NodeId publisher{};       ///< none: it may be any node
+  std::uint64_t count = 0;  ///< unless it is exact: an upper bound, or 0 for unknown
+  bool reliable = false;
+  bool exact = false;  ///< false: the topics are unknown, so the subscriber may have missed nothing
+
+  friend bool operator==(const Missed&, const Missed&) = default;
+};
+
+namespace detail {
+struct MissedFields {
+  std::string topic{};
+  std::string publisher{};
+  std::uint64_t incarnation = 0;
+  std::uint64_t count = 0;
+  bool reliable = false;
+  bool exact = false;
+  PROCESSHUB_FIELDS(topic, publisher, incarnation, count, reliable, exact)
+};
+}  // namespace detail
+
+template <>
+struct Codec<Missed> {
+  static detail::MissedFields encode(const Missed& m) {
+    return {m.topic, std::string(m.publisher.name()), m.publisher.incarnation(), m.count, m.reliable,
+            m.exact};
+  }
+  static Missed decode(const detail::MissedFields& m) {
+    const auto publisher = m.publisher.empty() ? NodeId() : NodeId::of(m.publisher, m.incarnation);
+    return {m.topic, publisher, m.count, m.reliable, m.exact};
   }
 };
 

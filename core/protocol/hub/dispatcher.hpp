@@ -55,6 +55,7 @@ class Dispatcher {
   void on(event::PublishTopic& e) { hub_.topics.on(std::move(e)); }
   void on(event::SubscribeTopic& e);
   void on(event::UnsubscribeTopic& e) { hub_.topics.on(e); }
+  void on(event::PublicationsDropped& e) { hub_.topics.on(e); }
   void on(event::AskTopicPosition& e) { hub_.topics.on(e, hub_.membership); }
   void on(event::LockQueue& e) { hub_.own.commands.on(e); }
   void on(event::UnlockQueue& e) { hub_.own.commands.on(e); }

@@ -176,6 +176,7 @@ void Topics::tick() {
     if (ctx_.now >= stream.ask_due) look_for_gap(from, stream);
   look_at_listeners();
   catch_up();
+  meter_.tick();
   if (ctx_.now < mark_due_) return;
   publications_.publish(TopicMark{reliable_});
   mark_wait_ = std::min(mark_wait_ * 2, kLastMark);
@@ -187,7 +188,7 @@ Time Topics::next_deadline() const {
   auto due = unplaced_.empty() ? mark_due_ : std::min(mark_due_, unplaced_.begin()->first);
   if (awaits_places()) due = std::min(due, parted_unplaced_.begin()->first);
   for (const auto& [from, stream] : streams_) due = std::min(due, stream.ask_due);
-  return due;
+  return std::min(due, meter_.next_deadline());
 }
 
 // -- to those who want it

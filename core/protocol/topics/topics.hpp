@@ -18,6 +18,7 @@
 #include "core/protocol/links/publications.hpp"
 #include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/topics/catch_up.hpp"
+#include "core/protocol/topics/loss_meter.hpp"
 #include "core/protocol/topics/replay.hpp"
 #include "core/protocol/topics/topic_backlog.hpp"
 #include "core/protocol/topics/topic_log.hpp"
@@ -34,6 +35,7 @@ class Topics {
   /// `child`: whose worker it is, if it is one's.
   void on(const event::SubscribeTopic& subscribe, const LocalChild* child);
   void on(const event::UnsubscribeTopic& unsubscribe);
+  void on(const event::PublicationsDropped& e) { meter_.count(e.place, e.count, e.subscriber); }
   /// The verbs subscribe and publish of clients. False: it is another verb.
   bool on_client(std::uint64_t client, AdminRequest& request);
 
@@ -156,6 +158,7 @@ class Topics {
   Context& ctx_;
   Publications& publications_;
   Links& links_;
+  LossMeter meter_{ctx_};
   TopicTree tree_{};
   std::map<Name, std::uint64_t> numbers_{};
   std::uint64_t lossy_ = 0;

@@ -10,6 +10,7 @@
 #include "core/protocol/wire/codec.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
+#include "processhub/topic.hpp"
 
 namespace processhub::protocol {
 
@@ -41,13 +42,41 @@ struct TopicAsk {
   PROCESSHUB_FIELDS(from)
 };
 
+/// The publications of one node and kind that the receiver wanted and will never get, among the orders after
+/// `after` and up to `upto`. Both are 0 if the orders are unknown.
+struct TopicGap {
+  struct Count {
+    std::string topic{};  ///< empty: any; then `count` is an upper bound, or 0 for unknown
+    std::uint64_t count = 0;
+    PROCESSHUB_FIELDS(topic, count)
+  };
+  NodeId publisher{};  ///< none: any
+  bool reliable = false;
+  std::uint64_t after = 0;
+  std::uint64_t upto = 0;
+  std::vector<Count> counts{};
+  PROCESSHUB_FIELDS(publisher, reliable, after, upto, counts)
+
+  /// For a reader that has had all orders up to `had`. It is inexact if that is within the gap.
+  std::vector<Missed> losses_after(std::uint64_t had) const {
+    if (upto != 0 && had >= upto) return {};
+    if (upto != 0 && had > after) return {{{}, publisher, upto - had, reliable, false}};
+    std::vector<Missed> losses;
+    losses.reserve(counts.size());
+    for (const auto& [topic, count] : counts)
+      losses.push_back({topic, publisher, count, reliable, !topic.empty()});
+    return losses;
+  }
+};
+
 /// The answer. What is older than `first` is not kept any more, or was before the asker's time.
 struct TopicReplay {
   static constexpr std::string_view name = "topic_replay";
   std::uint64_t first = 0;
   bool before_your_time = false;
   std::vector<TopicNews> news{};
-  PROCESSHUB_FIELDS(first, before_your_time, news)
+  std::vector<TopicGap> lost{};
+  PROCESSHUB_FIELDS(first, before_your_time, news, lost)
 };
 
 struct TopicHad {

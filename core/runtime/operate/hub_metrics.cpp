@@ -190,6 +190,16 @@ void add_drops(Builder& b, const MetricSources& from) {
   for (const auto count : from.meters.core.dead_letters.counts) at_core += count;
   add_codes(b, "reason", from.meters.core.dead_letters);
   b.add("reason", "worker", stats.dead_letters - at_core);
+  const auto add_places = [&](const auto& counts) {
+    for (std::size_t place = 0; place < kLossPlaces; ++place)
+      b.add("where", std::string(to_string(static_cast<LossPlace>(place))), counts.at(place));
+  };
+  b.begin(MetricKind::counter, "topic_missed_total",
+          "Publications that were lost on their way to this node, or for one of its subscribers");
+  add_places(from.meters.core.publications_missed);
+  b.begin(MetricKind::counter, "topic_gaps_total",
+          "Times that an unknown number of publications may have been lost, as at a takeover");
+  add_places(from.meters.core.topic_gaps);
   b.begin(MetricKind::counter, "drops_total",
           "Dropped items; send_refused: a connected peer does not read; bad_frame: "
           "malformed or for another hub");

@@ -184,6 +184,9 @@ struct EventText {
     return fmt::format("unsubscribe {} {}", e.key, e.pattern.empty() ? "all" : e.pattern);
   }
   std::string operator()(const event::AskTopicPosition& e) { return fmt::format("position {}", e.number); }
+  std::string operator()(const event::PublicationsDropped& e) {
+    return fmt::format("{} dropped {} publications", to_string(e.place), e.count);
+  }
   std::string operator()(const event::LeaveCluster& e) { return fmt::format("leave #{}", e.token); }
   std::string operator()(const event::WorkerUp& e) { return fmt::format("worker {} up", e.serial); }
   std::string operator()(const event::LoadMeasured& e) {
@@ -334,6 +337,10 @@ struct EffectText {
   std::string operator()(const effect::TopicDelivery& e) {
     return fmt::format("topic {} #{} from {} to {}", e.message->topic, e.message->number,
                        e.message->publisher.str(), e.subscription);
+  }
+  std::string operator()(const effect::TopicLoss& e) {
+    return fmt::format("missed {} {} from {} to {}", e.missed.count,
+                       e.missed.exact ? e.missed.topic : "at most", e.missed.publisher.str(), e.subscription);
   }
   std::string operator()(const effect::Log& e) { return "log " + e.text; }
   std::string operator()(const effect::AdminQuery& e) {
