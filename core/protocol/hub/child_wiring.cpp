@@ -47,15 +47,15 @@ void ChildWiring::on_child_changed(Child& child) {
 
 /// What it had of reliable messages follows it: on the way there it may have changed owners.
 void ChildWiring::pass_on_place(const Child& child) {
-  if (!hub_.topics.keeps_place_of(child.uid) || !child.spec) return;
+  if (!hub_.topics.workers().keeps_place_of(child.uid) || !child.spec) return;
   if (const auto* local = hub_.supervisor.find(child.uid); local != nullptr && !local->follows()) return;
-  hub_.topics.redirect(child.uid, next_place(child));
+  hub_.topics.workers().redirect(child.uid, next_place(child));
 }
 
 /// New owners change no row. A node that leaves may keep the place of a child that has never come.
 void ChildWiring::on_redistribution_end() {
   hub_.own.redistribution.end();
-  for (const auto& uid : hub_.topics.kept_places())
+  for (const auto& uid : hub_.topics.workers().kept_places())
     if (const auto* child = hub_.registry.find(uid)) pass_on_place(*child);
 }
 
@@ -85,7 +85,7 @@ void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage>
   if (removed && child.stop_reason == StopReason::user && !child.is_entity())
     hub_.ctx.note(LogPart::children, LogLevel::info, "ended", child.spec->spec.id);
   hub_.handover.forget(child.uid);
-  hub_.topics.on_gone(child.uid, removed ? NodeId() : next_place(*known));
+  hub_.topics.workers().on_gone(child.uid, removed ? NodeId() : next_place(*known));
   hub_.restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
   hub_.placement.on_ended(child.uid, child.spec->spec.id, !removed);
   if (!removed) hub_.placement.enqueue(*known);  // one that was only prepared has no row that changes

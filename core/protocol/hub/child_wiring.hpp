@@ -55,7 +55,7 @@ class ChildWiring final : public ChildEvents {
   void on_frozen(const LocalChild& child, event::WorkerFrozen& frozen) override {
     hub_.handover.on_frozen(child, frozen);
   }
-  void on_thawed(const LocalChild& child) override { hub_.topics.on_worker_up(child.serial); }
+  void on_thawed(const LocalChild& child) override { hub_.topics.workers().on_worker_up(child.serial); }
   void on_restless(const LocalChild& child, const std::string& why) override;
   void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) override {
     hub_.handover.on_freeze_failed(child, answer);
@@ -78,7 +78,7 @@ class ChildWiring final : public ChildEvents {
   // -- HandoverEvents
   void on_handover_step(Child& child) override { hub_.placement.enqueue(child); }
   void forward_held(const LocalChild& child, NodeId to) override {
-    hub_.topics.hand_over(child, to);
+    hub_.topics.workers().hand_over(child, to);
     hub_.calls.forward(child.spec->spec.id, to);
   }
   void on_stays(const Uid& uid) override { hub_.placement.on_stays(uid); }

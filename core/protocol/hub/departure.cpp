@@ -119,13 +119,14 @@ bool Departure::said_farewell() {
   if (farewell_until_ == kNever) {
     farewell_until_ = ctx_.now + kPatience;
     for (auto peer : membership_.up_peers()) {
-      topics_.tell_mark(peer);
+      topics_.sender().tell_mark(peer);
       if (links_.send(peer, Lane::control, Farewell{})) farewells_.insert(peer);
     }
   }
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = rest_ends_ || calls_.open_calls().size() == 0 || membership_.up_peers().empty();
-  const bool has_sent_all = links_.data_idle() && !topics_.has_places_to_tell() && !topics_.awaits_places();
+  const bool has_sent_all =
+      links_.data_idle() && !topics_.workers().has_places_to_tell() && !topics_.workers().awaits_places();
   return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
 }
@@ -139,9 +140,9 @@ void Departure::on(NodeId from, const Farewell& m) {
 
 /// Only its publisher can be asked for a reliable message, so that has to stay until all are here.
 void Departure::answer_farewells() {
-  if (topics_.has_places_to_tell()) return;  // maybe to a leaver, which must pass them on
+  if (topics_.workers().has_places_to_tell()) return;  // maybe to a leaver, which must pass them on
   std::erase_if(leavers_, [this](NodeId leaver) {
-    if (!topics_.has_all_of(leaver) && membership_.is_up(leaver)) return false;
+    if (!topics_.receiver().has_all_of(leaver) && membership_.is_up(leaver)) return false;
     links_.send(leaver, Lane::data, Farewell{true});
     return true;
   });

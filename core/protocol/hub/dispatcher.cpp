@@ -108,13 +108,13 @@ void Dispatcher::on(event::WorkerFrozen& e) {
     return true;
   });
   for (auto& message : unposted) on(message);
-  hub_.topics.on_worker_frozen(e.serial, e.leftovers);
+  hub_.topics.workers().on_worker_frozen(e.serial, e.leftovers);
   hub_.supervisor.on(e);
 }
 
 void Dispatcher::on(event::Undelivered& e) {
   if (!e.message.topic) return hub_.supervisor.on(e);
-  hub_.topics.on_undelivered(e);
+  hub_.topics.workers().on_undelivered(e);
 }
 
 void Dispatcher::on(event::SubscribeTopic& e) {

@@ -56,14 +56,14 @@ class Dispatcher {
   void on(event::SubscribeTopic& e);
   void on(event::UnsubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::PublicationsDropped& e) { hub_.topics.on(e); }
-  void on(event::AskTopicPosition& e) { hub_.topics.on(e, hub_.membership); }
+  void on(event::AskTopicPosition& e) { hub_.topics.history().on(e, hub_.membership); }
   void on(event::LockQueue& e) { hub_.own.commands.on(e); }
   void on(event::UnlockQueue& e) { hub_.own.commands.on(e); }
   void on(event::DispatchEvent& e);
   void on(event::LeaveCluster& e) { hub_.own.departure.on(e); }
   void on(event::WorkerUp& e) {
     hub_.supervisor.on(e);
-    hub_.topics.on_worker_up(e.serial);
+    hub_.topics.workers().on_worker_up(e.serial);
   }
   void on(event::RoleTaken& e) { hub_.supervisor.on(e); }
   void on(event::WorkerFrozen& e);
@@ -72,7 +72,7 @@ class Dispatcher {
   void on(event::HostReadiness& e) { hub_.membership.set_host_ready(hash64(e.type), e.is_ready); }
   void on(event::WorkerPrepared& e) { hub_.supervisor.on(e); }
   void on(event::WorkerDown& e) {
-    hub_.topics.on_worker_down(e.serial, e.leftovers);
+    hub_.topics.workers().on_worker_down(e.serial, e.leftovers);
     hub_.supervisor.on(e);
   }
   void on(event::Undelivered& e);
@@ -158,13 +158,13 @@ class Dispatcher {
     if (!m.more) hub_.statics.look_again();
   }
 
-  void on(NodeId from, TopicNews& m) { hub_.topics.on(from, std::move(m)); }
-  void on(NodeId from, TopicMark& m) { hub_.topics.on(from, m); }
-  void on(NodeId from, TopicAsk& m) { hub_.topics.on(from, m); }
-  void on(NodeId from, TopicReplay& m) { hub_.topics.on(from, std::move(m)); }
+  void on(NodeId from, TopicNews& m) { hub_.topics.receiver().on(from, std::move(m)); }
+  void on(NodeId from, TopicMark& m) { hub_.topics.receiver().on(from, m); }
+  void on(NodeId from, TopicAsk& m) { hub_.topics.sender().on(from, m); }
+  void on(NodeId from, TopicReplay& m) { hub_.topics.receiver().on(from, std::move(m)); }
   void on(NodeId, TopicPlace& m) {
-    hub_.topics.on(m, hub_.supervisor.find(m.uid),
-                   [this](NodeId node) { return hub_.membership.is_up(node); });
+    hub_.topics.workers().on(m, hub_.supervisor.find(m.uid),
+                             [this](NodeId node) { return hub_.membership.is_up(node); });
     if (const auto* child = hub_.registry.find(m.uid)) children_.pass_on_place(*child);
   }
 

@@ -51,7 +51,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
   ctx.sync = strategies.synchronization->plan();
   registry.tell_places(balancer.on());
   membership.declare(declarations.for_hello());
-  calls.set_replay([this](const CallRequest& call) { return topics.replay(call, membership); });
+  calls.set_replay([this](const CallRequest& call) { return topics.history().replay(call, membership); });
   calls.prefer_local(!strategies.redundancy->one_active());
 }
 

@@ -35,6 +35,9 @@ struct NumberedTopic final : TopicMessage {
   TopicNews news() const { return {topic, message, body, number, order, reliable, {}, 0}; }
 };
 
+/// Beyond so many topics, their numbers begin again.
+inline constexpr std::size_t kMostCountedTopics = 100'000;
+
 /// Of the publications in one message that repeats them.
 inline constexpr std::size_t kReplayBytes = 256 << 10;
 

@@ -1,7 +1,6 @@
-// The part of Topics that serves readers with a position, such as the event streams of the gateway.
-#include <algorithm>
+#include "core/protocol/topics/topic_history.hpp"
 
-#include "core/protocol/topics/topics.hpp"
+#include <algorithm>
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -20,44 +19,55 @@ NodeId oldest_member(const Membership& membership, NodeId self) {
 
 }  // namespace
 
-/// Without its body, and only so that a reader can be told that it has missed it.
-void Topics::note_lossy(NodeId publisher, const TopicNews& news) {
-  if (!logs_lossy()) return;
+void TopicHistory::add(const std::shared_ptr<NumberedTopic>& publication) {
+  publication->arrival = ++arrivals_;
+  if (publication->reliable) (publication->publisher == ctx_.self() ? own_ : others_).add(publication);
+}
+
+void TopicHistory::forget(NodeId publisher) {
+  others_.forget(publisher);
+  lossy_.forget(publisher);
+}
+
+void TopicHistory::note_lossy(NodeId publisher, const TopicNews& news) {
+  if (ctx_.config.gateway.empty()) return;
   auto note = std::make_shared<NumberedTopic>();
   note->topic = news.topic;
   note->publisher = publisher;
   note->order = news.order;
   note->came = ctx_.now;
   note->arrival = ++arrivals_;
-  lossy_log_.add(std::move(note));
+  lossy_.add(std::move(note));
 }
 
-Replay::Node Topics::replay_node(const Membership& membership) const {
+Replay::Node TopicHistory::replay_node(const Membership& membership) const {
   Replay::Node node{ctx_.self(), ctx_.began, ctx_.now,
-                    std::max(others_.forgotten_until(), lossy_log_.forgotten_until())};
-  const auto add = [&](NodeId publisher, const TopicLog& log, TopicPosition::Orders heads, Time last_came) {
-    const bool is_up = publisher == ctx_.self() || membership.is_up(publisher);
-    node.sources.push_back({publisher, true, &log, heads.reliable, last_came, is_up});
-    node.sources.push_back({publisher, false, &lossy_log_, heads.lossy, last_came, is_up});
+                    std::max(others_.forgotten_until(), lossy_.forgotten_until())};
+  const auto add = [&](NodeId publisher, const TopicReceiver::Position& at) {
+    const bool is_own = publisher == ctx_.self();
+    const bool is_up = is_own || membership.is_up(publisher);
+    const auto last_came = is_own ? ctx_.now : at.last_came;
+    node.sources.push_back({publisher, true, &log_of(publisher), at.reliable, last_came, is_up});
+    node.sources.push_back({publisher, false, &lossy_, at.lossy, last_came, is_up});
   };
-  add(ctx_.self(), own_, {reliable_, lossy_}, ctx_.now);
-  for (const auto& [publisher, stream] : streams_)
+  auto silent = membership.up_peers();
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
+    std::erase(silent, publisher);
     // Until the first answer it is not known which of them were before this node's time.
-    if (stream.taken != 0 || stream.known == 0)
-      add(publisher, others_, {stream.taken, stream.lossy}, stream.last_came);
-  for (const auto peer : membership.up_peers())
-    if (!streams_.contains(peer)) add(peer, others_, {}, {});
+    if (at.reliable != 0 || at.known == 0) add(publisher, at);
+  });
+  for (const auto peer : silent) add(peer, {});
   return node;
 }
 
-void Topics::on(const event::AskTopicPosition& ask, const Membership& membership) {
+void TopicHistory::on(const event::AskTopicPosition& ask, const Membership& membership) {
   auto answer = std::make_shared<NumberedTopic>();
   answer->number = ask.number;
   answer->body = encode(replay_node(membership).position());
   ctx_.emit(effect::TopicDelivery{ask.subscription, std::move(answer)});
 }
 
-ReplayOutcome Topics::replay(const CallRequest& call, const Membership& membership) const {
+ReplayOutcome TopicHistory::replay(const CallRequest& call, const Membership& membership) const {
   constexpr std::size_t kMostLookedAt = 2'048;  // other calls wait behind it
   constexpr std::uint64_t kMostBytes = 256 << 10;
   const auto request = decode<ReplayRequest>(call.body);

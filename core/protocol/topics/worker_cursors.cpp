@@ -1,10 +1,7 @@
-// Reliable messages for workers that end while their child lives on. How far a worker had them is kept for
-// its next life here, or told to the node where that will be; every node has the newest ones, and hands out
-// from there what came in between. So none is lost, and none comes twice.
+#include "core/protocol/topics/worker_cursors.hpp"
+
 #include <algorithm>
 #include <utility>
-
-#include "core/protocol/topics/topics.hpp"
 
 namespace processhub::protocol {
 
@@ -17,45 +14,37 @@ constexpr Duration kKept = std::chrono::minutes(1);
 constexpr Duration kOldestOwed = kKept / 2;
 }  // namespace
 
-std::uint64_t Topics::come_here(NodeId publisher) const {
-  if (publisher == ctx_.self()) return reliable_;
-  const auto stream = streams_.find(publisher);
-  return stream == streams_.end() ? 0 : stream->second.taken;
-}
-
 /// All that has come here, and what `more` says beyond that.
-Topics::Had Topics::had_by_now(Had more) const {
+WorkerCursors::Had WorkerCursors::had_by_now(Had more) const {
   const auto at_least = [&](NodeId publisher, std::uint64_t order) {
     auto& had = more[publisher];
     had = std::max(had, order);
   };
-  if (reliable_ > 0) at_least(ctx_.self(), reliable_);
-  for (const auto& [publisher, stream] : streams_)
-    if (stream.taken > 0) at_least(publisher, stream.taken);
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
+    if (at.reliable > 0) at_least(publisher, at.reliable);
+  });
   return more;
 }
 
 /// It was not handled, and neither is what came after it.
-void Topics::take_back(Had& had, const NumberedTopic& news) {
+void WorkerCursors::take_back(Had& had, const NumberedTopic& news) {
   const auto before = news.order - 1;
   const auto [at, fresh] = had.try_emplace(news.publisher, before);
   if (!fresh) at->second = std::min(at->second, before);
 }
 
-void Topics::on(const event::SubscribeTopic& e, const LocalChild* child) {
-  if (e.kind == SubscriberKind::worker && child == nullptr) return;  // it has ended since
+void WorkerCursors::on(const event::SubscribeTopic& e, const LocalChild& child) {
   tree_.add({e.kind, e.key}, e.pattern);
-  if (child == nullptr) return;
   const auto [at, fresh] = listeners_.try_emplace(e.key);
   if (!fresh) return;
   auto& listener = at->second;
-  listener.uid = child->uid;
+  listener.uid = child.uid;
   listener.since = ctx_.now;
-  if (child->state == LocalState::running) {  // from now on
+  if (child.state == LocalState::running) {  // from now on
     listener.up = listener.placed = listener.begun = true;
     return;
   }
-  auto before = parted_.extract(child->uid);
+  auto before = parted_.extract(child.uid);
   if (!before.empty() && ctx_.now < before.mapped().until) {
     listener.had = std::move(before.mapped().had);
     listener.since = before.mapped().since;
@@ -63,14 +52,14 @@ void Topics::on(const event::SubscribeTopic& e, const LocalChild* child) {
     listener.placed = before.mapped().placed;
   } else {
     listener.had = had_by_now({});
-    listener.placed = child->epoch <= 1;  // else it may have been elsewhere
+    listener.placed = child.epoch <= 1;  // else it may have been elsewhere
   }
   if (listener.placed) return;
   listener.until = ctx_.now + kPlacePatience;
   unplaced_.emplace(listener.until, e.key);
 }
 
-void Topics::on_worker_up(std::uint64_t serial) {
+void WorkerCursors::on_worker_up(std::uint64_t serial) {
   const auto at = listeners_.find(serial);
   if (at == listeners_.end()) return;
   at->second.up = true;
@@ -78,7 +67,7 @@ void Topics::on_worker_up(std::uint64_t serial) {
 }
 
 /// Gets what came since `had`, and from then on what comes.
-void Topics::begin(std::uint64_t serial, Listener& listener) {
+void WorkerCursors::begin(std::uint64_t serial, Listener& listener) {
   listener.begun = true;
   listener.to = {};
   for (auto& message : std::exchange(listener.undone, {}))
@@ -91,7 +80,7 @@ void Topics::begin(std::uint64_t serial, Listener& listener) {
     return true;
   };
   for (auto& [publisher, order] : listener.had) {
-    for (const auto& item : backlog_.before(log_of(publisher), {publisher, order})) {
+    for (const auto& item : history_.backlog().before(log_of(publisher), {publisher, order})) {
       offer(item);
       order = item->order;
     }
@@ -100,12 +89,14 @@ void Topics::begin(std::uint64_t serial, Listener& listener) {
     const auto had = listener.had.find(publisher);
     log.after(publisher, had == listener.had.end() ? 0 : had->second, offer);
   };
-  own_.each_publisher([&](NodeId publisher) { hand_out(own_, publisher); });
-  others_.each_publisher([&](NodeId publisher) { hand_out(others_, publisher); });
-  std::erase_if(listener.had, [&](const auto& had) { return had.second <= come_here(had.first); });
+  history_.own().each_publisher([&](NodeId publisher) { hand_out(history_.own(), publisher); });
+  history_.others().each_publisher([&](NodeId publisher) { hand_out(history_.others(), publisher); });
+  std::erase_if(listener.had,
+                [&](const auto& had) { return had.second <= receiver_.reliable_order(had.first); });
 }
 
-void Topics::post(std::uint64_t serial, const Uid& uid, const std::shared_ptr<const NumberedTopic>& news) {
+void WorkerCursors::post(std::uint64_t serial, const Uid& uid,
+                         const std::shared_ptr<const NumberedTopic>& news) {
   PostedMessage message;
   message.message = news->message;
   message.body = news->body;
@@ -113,7 +104,7 @@ void Topics::post(std::uint64_t serial, const Uid& uid, const std::shared_ptr<co
   ctx_.emit(effect::Post{serial, std::move(message), uid});
 }
 
-void Topics::hand_to_worker(std::uint64_t serial, const std::shared_ptr<const NumberedTopic>& news) {
+void WorkerCursors::hand_to_worker(std::uint64_t serial, const std::shared_ptr<const NumberedTopic>& news) {
   const auto at = listeners_.find(serial);
   if (at == listeners_.end()) return;
   const auto& listener = at->second;
@@ -127,7 +118,7 @@ void Topics::hand_to_worker(std::uint64_t serial, const std::shared_ptr<const Nu
 }
 
 /// From here on `had` is what it handled.
-void Topics::end(Listener& listener, std::vector<PostedMessage>& leftovers) {
+void WorkerCursors::end(Listener& listener, std::vector<PostedMessage>& leftovers) {
   if (std::exchange(listener.begun, false)) {
     listener.had = had_by_now(std::move(listener.had));
     for (const auto& [publisher, order] : listener.back) {
@@ -148,17 +139,17 @@ void Topics::end(Listener& listener, std::vector<PostedMessage>& leftovers) {
 }
 
 /// Another node is told no more than a place.
-Topics::Had Topics::place_before(const std::vector<PostedMessage>& undone, Had had) {
+WorkerCursors::Had WorkerCursors::place_before(const std::vector<PostedMessage>& undone, Had had) {
   for (const auto& message : undone) take_back(had, static_cast<const NumberedTopic&>(*message.topic));
   return had;
 }
 
-void Topics::on_worker_frozen(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
+void WorkerCursors::on_worker_frozen(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
   const auto at = listeners_.find(serial);
   if (at != listeners_.end()) end(at->second, leftovers);
 }
 
-void Topics::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
+void WorkerCursors::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
   tree_.remove_all({SubscriberKind::worker, serial});
   auto gone = listeners_.extract(serial);
   if (gone.empty()) return;
@@ -173,7 +164,7 @@ void Topics::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& le
                            listener.placed,         std::move(listener.undone)};
 }
 
-void Topics::on_undelivered(const event::Undelivered& back) {
+void WorkerCursors::on_undelivered(const event::Undelivered& back) {
   if (!back.message.topic->reliable) {
     ++ctx_.stats.topics_missed;
     return;
@@ -185,35 +176,30 @@ void Topics::on_undelivered(const event::Undelivered& back) {
     take_back(parted->second.had, news);
 }
 
-/// Places of children whose next life has not come, and nodes whose messages no life waits for.
-void Topics::purge() {
-  backlog_.purge(ctx_.now);
+/// Places of children whose next activation has not come.
+void WorkerCursors::purge() {
+  history_.backlog().purge(ctx_.now);
   std::erase_if(parted_, [&](const auto& item) { return ctx_.now >= item.second.until; });
-  std::erase_if(streams_, [&](const auto& item) {
-    const bool old = item.second.over && ctx_.now >= item.second.last_came + kKept;
-    if (old) others_.forget(item.first);
-    if (old) lossy_log_.forget(item.first);
-    return old;
-  });
 }
 
 // -- to and from other nodes
 
 /// Names each publisher that this node knows, also one that began after the worker had ended.
-void Topics::tell_place(const Uid& uid, Had had, Time since, NodeId to) {
+void WorkerCursors::tell_place(const Uid& uid, Had had, Time since, NodeId to) {
   for (const auto& [publisher, order] : had_by_now({}))
     had.try_emplace(publisher, log_of(publisher).first(publisher, order + 1) - 1);
   TopicPlace place{uid, {}, ctx_.now - since};
   for (const auto& [publisher, order] : had) place.had.push_back({publisher, order});
   send_backlog(place.had, to);
-  if (!backlog_.has_sent_to(to, ctx_.now) || !links_.send(to, Lane::data, place, Sending::in_flow(0)))
+  if (!history_.backlog().has_sent_to(to, ctx_.now) ||
+      !links_.send(to, Lane::data, place, Sending::in_flow(0)))
     links_.send(to, Lane::control, place);
 }
 
-void Topics::send_backlog(const std::vector<TopicHad>& had, NodeId to) {
+void WorkerCursors::send_backlog(const std::vector<TopicHad>& had, NodeId to) {
   const auto part_bytes = std::min<std::size_t>(kReplayBytes, ctx_.config.max_message_size / 2);
   std::vector<TopicNews> all;
-  for (const auto& one : had) backlog_.collect(to, log_of(one.publisher), one, ctx_.now, all);
+  for (const auto& one : had) history_.backlog().collect(to, log_of(one.publisher), one, ctx_.now, all);
   for (auto next = all.begin(); next != all.end();) {
     TopicPlace part;
     for (std::size_t bytes = 0; next != all.end(); ++next) {
@@ -228,17 +214,18 @@ void Topics::send_backlog(const std::vector<TopicHad>& had, NodeId to) {
 
 /// A publisher that is not named has just begun, or it is gone and the other node never heard it. Then only
 /// what came while the child listened is owed.
-Topics::Had Topics::read_place(const TopicPlace& place, Time since,
-                               const std::function<bool(NodeId)>& is_up) const {
+WorkerCursors::Had WorkerCursors::read_place(const TopicPlace& place, Time since,
+                                             const std::function<bool(NodeId)>& is_up) const {
   Had had;
   for (const auto& one : place.had) had[one.publisher] = one.order;
-  for (const auto& [publisher, stream] : streams_)
-    if (!is_up(publisher))
-      had.try_emplace(publisher, others_.first_since(publisher, since, stream.taken + 1) - 1);
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
+    if (publisher != ctx_.self() && !is_up(publisher))
+      had.try_emplace(publisher, log_of(publisher).first_since(publisher, since, at.reliable + 1) - 1);
+  });
   return had;
 }
 
-void Topics::hand_over(const LocalChild& child, NodeId to) {
+void WorkerCursors::hand_over(const LocalChild& child, NodeId to) {
   const auto at = listeners_.find(child.serial);
   if (at == listeners_.end() || at->second.begun) return;
   at->second.to = to;
@@ -246,7 +233,7 @@ void Topics::hand_over(const LocalChild& child, NodeId to) {
     tell_place(child.uid, place_before(at->second.undone, at->second.had), at->second.since, to);
 }
 
-void Topics::on_gone(const Uid& uid, NodeId to) {
+void WorkerCursors::on_gone(const Uid& uid, NodeId to) {
   const auto parted = parted_.find(uid);
   if (parted == parted_.end()) return;
   if (!to) return static_cast<void>(parted_.erase(parted));
@@ -254,13 +241,13 @@ void Topics::on_gone(const Uid& uid, NodeId to) {
   if (to != ctx_.self()) leaving_.push_back(uid);
 }
 
-std::vector<Uid> Topics::kept_places() const {
+std::vector<Uid> WorkerCursors::kept_places() const {
   std::vector<Uid> uids;
   for (const auto& [uid, parted] : parted_) uids.push_back(uid);
   return uids;
 }
 
-void Topics::redirect(const Uid& uid, NodeId node) {
+void WorkerCursors::redirect(const Uid& uid, NodeId node) {
   const auto parted = parted_.find(uid);
   if (parted == parted_.end()) return;
   parted->second.to = node;
@@ -268,9 +255,10 @@ void Topics::redirect(const Uid& uid, NodeId node) {
   if (parted->second.placed && node != ctx_.self()) leaving_.push_back(uid);
 }
 
-void Topics::on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up) {
+void WorkerCursors::on(const TopicPlace& place, const LocalChild* local,
+                       const std::function<bool(NodeId)>& is_up) {
   if (!place.uid) {
-    ctx_.stats.topics_missed += backlog_.take(place.earlier, ctx_.now);
+    ctx_.stats.topics_missed += history_.backlog().take(place.earlier, ctx_.now);
     return;
   }
   const auto since = ctx_.now - std::min(place.age.value_or(kOldestOwed), kOldestOwed);
@@ -298,7 +286,7 @@ void Topics::on(const TopicPlace& place, const LocalChild* local, const std::fun
 }
 
 /// Nobody says where the child was: it goes on with what has come since it subscribed.
-void Topics::look_at_listeners() {
+void WorkerCursors::tick() {
   for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
     const auto parted = parted_.find(uid);
     if (parted == parted_.end() || !parted->second.placed || !parted->second.to ||
@@ -320,6 +308,12 @@ void Topics::look_at_listeners() {
     at->second.placed = true;
     if (at->second.up) begin(at->first, at->second);
   }
+}
+
+Time WorkerCursors::next_deadline() const {
+  if (has_places_to_tell()) return Time::zero();
+  const auto due = unplaced_.empty() ? kNever : unplaced_.begin()->first;
+  return awaits_places() ? std::min(due, parted_unplaced_.begin()->first) : due;
 }
 
 }  // namespace processhub::protocol
