@@ -57,6 +57,9 @@ TEST_CASE("programs: one program gives one trace") {
       "cluster nodes=2\nworker\nworker\nstart awaited\nstart to=1 awaited\n"
       "call form=task mark=exclusive {\ncall to=1 form=task {\nsleep ms=2000\n}\nawait\n}");
   CHECK(trace_of(probing.value()) == trace_of(probing.value()));
+  auto hosted = probing.value();
+  hosted.root.body.at(1).options["executor"] = "process";
+  CHECK(trace_of(hosted) == trace_of(hosted));
   for (std::uint64_t seed = 1; seed <= 20; ++seed)
     CHECK(trace_of(generate(seed)) == trace_of(generate(seed)));
 }

@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "core/api/trace_mark.hpp"
 #include "core/base/check.hpp"
+#include "transport/sim/machine/sim_rng.hpp"
 
 namespace processhub::sim {
 
@@ -11,7 +13,9 @@ constinit thread_local SimThread* current_sim_thread = nullptr;
 }  // namespace
 
 SimThread::SimThread(ProcessTasks& tasks, Duration delay, std::function<void()> body) : tasks_(tasks) {
-  thread_ = std::thread([this, body = std::move(body)] {
+  const auto seed = Rng(trace_generator += 2).next() | 1U;  // each thread has a generator of its own
+  thread_ = std::thread([this, seed, body = std::move(body)] {
+    trace_generator = seed;
     await_running(true);
     current_sim_thread = this;
     body();
