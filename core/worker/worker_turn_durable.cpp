@@ -16,6 +16,12 @@ bool has_deferred_work(WorkerCell& cell) {
          !cell.durable()->full();
 }
 
+/// See Inbox::set_cutoff(). A sent message that cannot be handled now holds up no call.
+bool inbox_goes_first(WorkerCell& cell) {
+  auto& durable = *cell.durable();
+  return durable.is_inbox_behind_cutoff() && durable.has_sent_message() && cell.takes_stored_work();
+}
+
 /// Its state has been restored.
 void undo_in_place(WorkerCell& cell, const Transaction& open) {
   const bool had_callbacks = cell.drop_callbacks_of(open.run);
@@ -73,6 +79,7 @@ WorkerTurn::Step WorkerTurn::run_sources(DurableTurn& durable) {
   if (cell_->activity()->is_exclusive() || durable.open_transaction() != nullptr) return run_batch();
   for (int offset = 0; offset < DurableTurn::kSources; ++offset) {
     const auto source = durable.source_at(offset);
+    if (source == DurableTurn::from_mailbox && inbox_goes_first(*cell_)) continue;
     const auto before = handled_;
     step = source == DurableTurn::from_mailbox ? run_batch()
            : source == DurableTurn::from_inbox ? run_inbox(durable)

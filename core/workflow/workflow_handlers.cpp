@@ -84,11 +84,13 @@ Error not_started(const std::string& id) {
 void WorkflowWorker::start(Delivery& delivery) {
   auto input = definition_->input.with_names(delivery.body);
   if (!input) return detail::refuse(delivery, input.error()), advance();
+  forget_if_expired();
   await_output(delivery, accept_input(std::move(*input)));
 }
 
 /// A call may overtake the sent input, so it waits for the inbox. A sent one does not.
 void WorkflowWorker::result(Delivery& delivery) {
+  forget_if_expired();
   const bool is_pending = journal_.status == WorkflowStatus::pending;
   result_asked_at_ = recorder_->now();
   await_output(delivery, is_pending && handler_run().reply_to ? not_started(ctx().id()) : Result<void>());
@@ -170,20 +172,21 @@ void WorkflowWorker::signal(Delivery& delivery) {
 
 /// An error makes a sent signal a dead letter.
 Result<void> WorkflowWorker::keep_signal(std::string_view name, Bytes body) {
+  forget_if_expired();
   if (journal_.has_ended()) return Error::of("ended", "the workflow '" + ctx().id() + "' has ended");
   if (journal_.signals.size() >= kMostKeptSignals)
     return {ErrorCode::overloaded, "the workflow keeps 10,000 signals already"};
   auto value = recorder_->storable(std::move(body));
   if (!value) return {ErrorCode::invalid, "the signal cannot be stored: " + value.error().message};
-  journal_.signals.put(
-      {std::string(name), ++journal_.last_signal},
-      {{std::move(*value)}, recorder_->now() - handler_run().waited, to_store(ctx().caller())});
+  journal_.signals.put({std::string(name), ++journal_.last_signal},
+                       {{std::move(*value)}, arrival(), to_store(ctx().caller())});
   if (journal_.status == WorkflowStatus::pending) journal_.ended = recorder_->now();
   return {};
 }
 
 /// A sent one may overtake the input, as a signal can.
 void WorkflowWorker::cancel(Delivery& delivery) {
+  forget_if_expired();
   const bool is_pending = journal_.status == WorkflowStatus::pending;
   const auto& reply_to = handler_run().reply_to;
   if (is_pending && (handler_run().way == Way::call || (reply_to && reply_to->label == kPassedCancelLabel)))
@@ -222,8 +225,7 @@ void WorkflowWorker::take_answer(Delivery& delivery) {
     auto result = answer->error ? answer->error->error() : Result<Bytes>(std::move(answer->value.bytes));
     if (const auto value = recorder_->storable(result); !value)
       result = Error{ErrorCode::no_reply, "the answer cannot be stored: " + value.error().message, true};
-    const Arrival arrival{recorder_->now() - handler_run().waited};
-    journal_.steps.update(position, [&](StepRecord& record) { record.arrival = arrival; });
+    journal_.steps.update(position, [at = arrival()](StepRecord& record) { record.arrival = Arrival{at}; });
     recorder_->end_step(position, std::move(result));
   }
   detail::answer(delivery, Result<void>());

@@ -5,6 +5,7 @@
 
 #include "core/api/system_messages.hpp"
 #include "core/base/mutation.hpp"
+#include "core/protocol/registry/removal.hpp"
 
 namespace processhub::workflow {
 
@@ -27,6 +28,7 @@ void WorkflowWorker::on_start(StartReason /*reason*/) {
     throw std::runtime_error(std::string("it is a workflow, and ") + store::kNeedsFormat3);
   recorder_.emplace(journal_, cell());
   cell().durable()->record_effects();
+  set_inbox_cutoff();
 }
 
 bool WorkflowWorker::is_empty() const {
@@ -47,6 +49,7 @@ void WorkflowWorker::advance() {
     journal_.status = WorkflowStatus::running;
   const bool runs = journal_.status == WorkflowStatus::running;
   if (runs) execute();
+  set_inbox_cutoff();
   await_inbox();
   if (const auto* run = cell().durable()->present_run(); run != nullptr && run->misfit)
     return set_reminders();
@@ -125,6 +128,25 @@ std::optional<WallTime> WorkflowWorker::end_of_keep() const {
   const auto keep = in_range(definition_->options.keep);
   if (journal_.status == WorkflowStatus::pending) return journal_.ended + std::max<Duration>(keep, 1h);
   return journal_.has_ended() ? std::optional(journal_.ended + keep) : std::nullopt;
+}
+
+/// A call after `keep` is for the next workflow, so it must not overtake the messages for the ended one.
+void WorkflowWorker::set_inbox_cutoff() {
+  const auto end = journal_.has_ended() ? end_of_keep() : std::nullopt;
+  cell().durable()->inbox().set_cutoff(end ? std::optional<std::uint64_t>(end->time_since_epoch().count())
+                                           : std::nullopt);
+}
+
+/// The erasure can be late, but a message that arrives after `keep` must find the id free. The retry of a
+/// call belongs to the workflow that its first attempt has met.
+void WorkflowWorker::forget_if_expired() {
+  if (!journal_.has_ended() || handler_run().is_repeat) return;
+  if ((handler_run().way == runtime::HandlerRun::Way::sent ? arrival() : inbox_taken_until()) <
+      *end_of_keep())
+    return;
+  journal_ = {};
+  cell().services().report(protocol::LogLevel::info, "the workflow '" + ctx().id() + "' is " +
+                                                         erasure_text(protocol::Removal::keep_passed));
 }
 
 /// An input that was stored while the workflow was kept is a repeat, however late it is handled. And signals

@@ -46,6 +46,8 @@ class WorkflowWorker final : public Worker {
 
   runtime::WorkerCell& cell() const { return static_cast<runtime::WorkerCell&>(ctx()); }
   runtime::HandlerRun& handler_run() const { return *cell().durable()->present_run(); }
+  /// Of the running handler's message: at the workflow, or in its inbox.
+  WallTime arrival() const { return recorder_->now() - handler_run().waited; }
   bool is_empty() const;
   Result<void> accept_input(Bytes input);
   void await_output(Delivery& delivery, Result<void> accepted);
@@ -63,6 +65,8 @@ class WorkflowWorker final : public Worker {
   void await_inbox();
   WallTime inbox_taken_until() const { return WallTime(Duration(cell().durable()->inbox().taken_until())); }
   std::optional<WallTime> end_of_keep() const;
+  void set_inbox_cutoff();
+  void forget_if_expired();
   bool may_erase();
   void erase();
   std::optional<WallTime> next_wake() const;

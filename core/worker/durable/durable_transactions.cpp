@@ -72,7 +72,8 @@ void DurableTransactions::discard_sent() {
 bool DurableTransactions::holds_back() const {
   constexpr std::size_t kMostSent = 10'000;
   constexpr std::uint64_t kMostSentBytes = 16U << 20;
-  return is_loading_ || changes_.sent.size() >= kMostSent || sent_bytes_ >= kMostSentBytes;
+  return is_loading_ || changes_.sent.size() >= kMostSent || sent_bytes_ >= kMostSentBytes ||
+         inbox.awaits_page_for_cutoff();
 }
 
 std::optional<std::uint32_t> DurableTransactions::end_save(bool clears) {

@@ -65,6 +65,7 @@ class DurableTurn final : public DurableContext {
 
   // -- sent messages and reminders (durable_turn_stored.cpp)
   bool has_sent_message() { return transactions_ && transactions_->inbox.next() != nullptr; }
+  bool is_inbox_behind_cutoff() const { return transactions_ && transactions_->inbox.is_behind_cutoff(); }
   /// True: the next message was a delayed one, or a reminder on its way to or from the dead letters.
   bool take_without_handler();
   /// Fills in the next message and its run. False: it may not begin yet.

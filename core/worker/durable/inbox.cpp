@@ -18,6 +18,7 @@ constexpr const char* kAwaitsOtherVersion = "it waits for a node that can handle
 /// The store carries out the read after every save that has taken a message, so it returns none of those.
 /// It always starts at the head, because numbers are committed out of order.
 bool Inbox::begin_read() {
+  is_stale_ = is_stale_ || (awaits_page_for_cutoff() && !is_reading_);
   const bool has_work = !page_.empty() && !is_paused() && !was_edited_;
   if (!is_stale_ || is_reading_ || is_postponing_ || open_number_ != 0 || has_work || !taken_.empty())
     return false;

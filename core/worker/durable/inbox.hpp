@@ -49,6 +49,12 @@ class Inbox {
   std::uint64_t first_read_at() const { return first_read_at_; }
   /// Calls `then` once when that has reached `time`, which has passed. It replaces an earlier request.
   void await(std::uint64_t time, std::function<void()> then);
+  /// From this time on, the messages that were stored before it go ahead of calls and casts. Nothing: never.
+  void set_cutoff(std::optional<std::uint64_t> time) { cutoff_ = time.value_or(UINT64_MAX); }
+  /// The cutoff has passed, and messages from before it may still wait.
+  bool is_behind_cutoff() const { return cutoff_ <= saves_.now && taken_until_ < cutoff_; }
+  /// The same, and only the next page can tell.
+  bool awaits_page_for_cutoff() const { return is_behind_cutoff() && page_.empty(); }
   /// Asks the store whether it has a message for this receiver, also one that is not due yet. It is ignored
   /// while an earlier question is open.
   void look_for_any(std::function<void(bool has_any)> then);
@@ -120,6 +126,7 @@ class Inbox {
   std::uint64_t first_read_at_ = 0;
   std::uint64_t taken_until_ = 0;
   std::uint64_t awaited_ = 0;
+  std::uint64_t cutoff_ = UINT64_MAX;
   std::function<void()> on_taken_{};
   std::atomic<std::uint64_t> open_number_{0};
   bool is_stale_ = false;

@@ -105,6 +105,43 @@ TEST_CASE(
   CHECK((flows.result() == "done" && charges == 2));
 }
 
+TEST_CASE("workflow keep: a message that arrives after keep finds the id free, however late the erasure is") {
+  for (const std::string_view way : {"sent", "called", "delayed", "behind repeats", "signal", "cancel"})
+    for (const bool has_outage : {false, true}) {
+      CAPTURE(way);
+      CAPTURE(has_outage);
+      int charges = 0;
+      Flows flows(
+          [&](ph::Steps& steps) -> Text {
+            co_await charge(steps, charges);
+            const auto note = co_await steps.receive<Note>("note", 1s);
+            co_return note ? note->text : note.error().reason == "cancelled" ? "cancelled" : "nothing";
+          },
+          {.keep = 1min});
+      flows.add_front();
+      REQUIRE(flows.result() == "nothing");
+      if (way == "delayed") REQUIRE(flows.send("a", "flow/1", Begin{2}, {.after = 60'010ms}));
+      const auto kept_until = flows.now() + 1min;
+      if (has_outage) flows.crash("a");
+      for (int i = 0; i < 300 && way == "behind repeats"; ++i)
+        REQUIRE(flows.send("front", "flow/1", Begin{}));
+      flows.run_for(kept_until - flows.now() + (has_outage ? 1min : 0min) + 10ms);
+      if (way == "signal") REQUIRE(flows.send("front", "flow/1", Note{"signal"}));
+      if (way == "cancel") REQUIRE(flows.send("front", "flow/1", ph::CancelWorkflow{}));
+      const bool is_called = way == "called" || way == "behind repeats";
+      if (!is_called && way != "delayed") REQUIRE(flows.send("front", "flow/1", Begin{2}));
+      if (has_outage) flows.restart("a");
+      if (is_called) CHECK(flows.call("a", "flow/1", Begin{2}, 30s));
+      flows.run_for(20s);
+      flows.crash("a"), flows.restart("a");
+      CHECK(flows.call<std::string>("a", "flow/1", ph::WorkflowResult{}, 30s).value() ==
+            (way == "signal"   ? "signal"
+             : way == "cancel" ? "cancelled"
+                               : "nothing"));
+      CHECK((charges == 2 && flows.dead_letters().empty()));
+    }
+}
+
 TEST_CASE("workflow changes: a patch name has one answer, and a stored journal keeps what it has recorded") {
   const auto with_names = [](const std::string& first, const std::string& second) -> Function {
     return [first, second](ph::Steps& steps) -> Text {

@@ -10,6 +10,8 @@ namespace processhub::programs {
 
 namespace {
 
+bool is_input(const testing::StoredMessage& one) { return one.message == message_name<BeginFlow>(); }
+
 bool is_of_workflow(const testing::StoredMessage& one) {
   return one.receiver.starts_with('f') || one.receiver.starts_with("ledger/");
 }
@@ -36,6 +38,15 @@ const Action* WorkflowPlayer::perform(const Step& step, const std::string& node)
   return &action;
 }
 
+/// For the auditor it is one more input, whose time of arrival is unknown.
+void WorkflowPlayer::note_retried_input(const std::string& id, const std::string& node) {
+  static const Step kRetried{"begin", {{"retried", ""}}};
+  for (int workflow = 0; workflow < std::ssize(recorder_.workflows); ++workflow)
+    if (workflow_id(workflow) == id)
+      recorder_.end(recorder_.begin(kRetried, nullptr, workflow, node),
+                    Result<void>(ErrorCode::unknown, "a dead letter is retried"));
+}
+
 /// Sending: a message whose attempts end with the receiver's node becomes a dead letter. Workflows: its step
 /// then waits for an operator. True: there was one.
 bool WorkflowPlayer::retry_lost_steps(const std::string& node) {
@@ -43,7 +54,7 @@ bool WorkflowPlayer::retry_lost_steps(const std::string& node) {
   for (const auto& dead : world_.stored_messages(node, true)) {
     if (recorder_.program.is_calm() || !is_of_workflow(dead) || !dead.error.ends_with("node was lost"))
       continue;
-    if (dead.message == "begin_flow") had_dead_input_.insert(dead.receiver);
+    if (is_input(dead)) note_retried_input(dead.receiver, node);
     world_.retry(node, dead);
     has_retried = true;
   }
@@ -52,7 +63,7 @@ bool WorkflowPlayer::retry_lost_steps(const std::string& node) {
 
 /// After faults, a step may wait for an operator.
 std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::string& node) {
-  static const Step kBegin{"begin"};
+  static const Step kBegin{"begin", {{"final", ""}}};
   for (int round = 0;; ++round) {
     auto& input = recorder_.begin(kBegin, nullptr, workflow, node);
     const auto output = world_.ask<std::vector<std::string>>(node, workflow_id(workflow), BeginFlow());
@@ -66,16 +77,34 @@ std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::stri
   }
 }
 
+/// Otherwise the start by a final input could hide that an earlier input was swallowed.
+void WorkflowPlayer::await_inputs(const std::string& node) {
+  const auto is_stored = [](const History& history) {
+    return std::ranges::all_of(history.actions, [](const Action& one) {
+      return !one.step->is("begin") || !one.step->has("sent") || one.is_done();
+    });
+  };
+  await("an input", [&] {
+    return recorder_.read(is_stored) && std::ranges::none_of(world_.stored_messages(node, false), is_input) &&
+           !retry_lost_steps(node);
+  });
+}
+
 void WorkflowPlayer::await_messages(const std::string& node) {
   const auto is_done = [](const History& history) {
     return std::ranges::all_of(
         history.actions, [](const Action& one) { return !one.step->is(kWorkflowVerbs) || one.is_done(); });
   };
-  for (int round = 0;
-       !recorder_.read(is_done) || std::ranges::any_of(world_.stored_messages(node, false), is_of_workflow) ||
-       retry_lost_steps(node);
-       ++round) {
-    if (round == 600) throw Finding{"workflow_ends", "a message of a workflow keeps waiting"};
+  await("a message", [&] {
+    return recorder_.read(is_done) &&
+           std::ranges::none_of(world_.stored_messages(node, false), is_of_workflow) &&
+           !retry_lost_steps(node);
+  });
+}
+
+void WorkflowPlayer::await(const std::string& what, const std::function<bool()>& is_done) {
+  for (int round = 0; !is_done(); ++round) {
+    if (round == 600) throw Finding{"workflow_ends", what + " of a workflow keeps waiting"};
     world_.run_until([] { return false; }, std::chrono::milliseconds(100));
   }
 }
@@ -83,6 +112,7 @@ void WorkflowPlayer::await_messages(const std::string& node) {
 /// The second round is for an id that was erased meanwhile, and has since got an input or signals.
 void WorkflowPlayer::finish(const std::string& node) {
   std::vector<std::vector<std::string>> outputs(recorder_.workflows.size());
+  if (!outputs.empty()) await_inputs(node);
   for (int round = 0; round < 2; ++round) {
     for (int workflow = 0; workflow < std::ssize(outputs); ++workflow)
       outputs[workflow] = output_of(workflow, node);
@@ -93,11 +123,10 @@ void WorkflowPlayer::finish(const std::string& node) {
     if (!ledger) throw Finding{"workflow_ends", ledger_id(workflow) + ": " + ledger.error().message};
     Outcome outcome{*ledger};
     if (!recorder_.workflows[workflow]->has("keep")) outcome.incarnations[""].path = outputs[workflow];
-    outcome.has_dead_input = had_dead_input_.contains(workflow_id(workflow));
     for (const auto& dead : world_.stored_messages(node, true)) {
       if (dead.receiver != workflow_id(workflow)) continue;
       if (dead.message.ends_with("signal")) ++outcome.dead_signals;
-      if (dead.message == "begin_flow") outcome.has_dead_input = true;
+      if (is_input(dead)) outcome.has_dead_input = true;
     }
     if (auto finding = recorder_.read(
             [&](const History& all) { return audit_workflow(recorder_, all, workflow, outcome); }))

@@ -1,7 +1,7 @@
 // WorkflowPlayer: plays the steps from outside that concern workflows, and audits these at the end.
 #pragma once
 
-#include <set>
+#include <functional>
 
 #include "tools/hub-sim/programs/world.hpp"
 
@@ -20,12 +20,14 @@ class WorkflowPlayer {
 
  private:
   std::vector<std::string> output_of(int workflow, const std::string& node);
+  void await_inputs(const std::string& node);
   void await_messages(const std::string& node);
+  void await(const std::string& what, const std::function<bool()>& is_done);
+  void note_retried_input(const std::string& id, const std::string& node);
   bool retry_lost_steps(const std::string& node);
 
   Recorder& recorder_;
   World& world_;
-  std::set<std::string> had_dead_input_{};  ///< ids of workflows
 };
 
 }  // namespace processhub::programs

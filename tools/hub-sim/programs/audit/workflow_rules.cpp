@@ -8,6 +8,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// A node acts on a time only after some requests to the store.
+constexpr Moment kStoreRequests = 100ms;
+
 struct FlowEvidence {
   const Recorder& recorder;
   const History& history;
@@ -37,7 +40,17 @@ struct FlowEvidence {
     }
     return all;
   }
+  /// After a fault, only the last end of its function has been saved.
+  Moment last_end(const Replay& first) const {
+    Moment last = first.ended;
+    for (const auto& replay : history.replays)
+      if (replay.workflow == workflow && replay.incarnation == first.incarnation && replay.ended != kNotYet)
+        last = std::max(last, replay.ended);
+    return last;
+  }
 };
+
+Moment delay_of(const Action& input) { return input.step->has("sent") ? input.step->delay() : 0ms; }
 
 /// What the function has seen before a run is saved. Without a fault, all that it has seen is.
 void same_path(const FlowEvidence& e) {
@@ -98,11 +111,23 @@ void signal_is_taken(const FlowEvidence& e) {
           std::to_string(confirmed), " confirmed signals that it has not taken");
 }
 
+/// A cancel ends a wait that is not over yet, or a call that is cancellable.
+bool may_have_won_by_cancel(const FlowEvidence& e, const Sight& sight) {
+  if (!sight.text.ends_with(" wins")) return false;
+  if (sight.step->is("call")) return sight.step->has("cancellable");
+  return std::ranges::any_of(e.history.actions, [&](const Action& cancel) {
+    return cancel.step->is("cancel_workflow") && cancel.worker <= e.workflow &&
+           cancel.issued < sight.due + kStoreRequests + e.recorder.slack;
+  });
+}
+
 /// A cancel that was confirmed before the end of a sleep ends it.
-void cancel_counts(const Replay& first, const Action& cancel) {
+void cancel_counts(const FlowEvidence& e, const Replay& first, const Action& cancel) {
   for (const auto& sight : first.path) {
-    // "Several cancels count as one until the function has seen that error, or the index of a `first_of`".
-    if ((sight.text.ends_with(" cancelled") || sight.text.ends_with(" wins")) && sight.seen > cancel.issued)
+    // "Several cancels count as one until the function has seen that error, or the index of a `first_of` that
+    // the cancel has decided."
+    if (sight.seen > cancel.issued &&
+        (sight.text.ends_with(" cancelled") || may_have_won_by_cancel(e, sight)))
       return;
     if (sight.text.ends_with(" sleep ok") && !sight.is_in_race && sight.step->body.empty())
       require(sight.due < cancel.ended + 1ms, "cancel_counts", cancel, " has not ended the step in line ",
@@ -128,6 +153,17 @@ void cancel_counts_once(const FlowEvidence& e, const Replay& first) {
   }
 }
 
+/// "A delayed input joins the inbox when it is due, or later while the store or the workflow's node is
+/// unavailable".
+bool may_hold_up_delayed_input(const FlowEvidence& e, Moment until) {
+  const auto& root = e.recorder.program.root;
+  const auto is_of_store = [](const auto& fault) { return fault.first.starts_with("store_"); };
+  return std::ranges::any_of(root.part("faults").options, is_of_store) ||
+         std::ranges::any_of(e.history.actions, [&](const Action& one) {
+           return one.step->is("crash vanish pause isolate cut_store full_stop") && one.issued < until;
+         });
+}
+
 /// Each incarnation has an input of its own, which was due when the id was free.
 void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations) {
   if (e.workflow > 0 && !e.recorder.workflows[e.workflow]->has("keep")) return;  // a step may have called it
@@ -135,15 +171,33 @@ void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations)
   Moment free_from{};
   for (const auto& one : incarnations) {
     const auto input = std::ranges::find_if(inputs, [&](const Action* begin) {
-      const auto delay = begin->step->has("sent") ? begin->step->delay() : 0ms;
-      // "A delayed input joins the inbox when it is due and a node runs its type."
-      const bool may_be_late = !begin->has_succeeded() || (delay > 0ms && !e.is_calm);
-      return begin->issued + delay < one.began + 1ms &&
-             (may_be_late || begin->ended + delay + 1ms + e.recorder.slack > free_from);
+      const auto delay = delay_of(*begin);
+      const bool may_be_late =
+          !begin->has_succeeded() || (delay > 0ms && may_hold_up_delayed_input(e, free_from));
+      const auto latest = begin->ended + delay + (delay > 0ms ? kStoreRequests : 1ms) + e.recorder.slack;
+      return begin->issued + delay < one.began + 1ms && (may_be_late || latest > free_from);
     });
     require(input != inputs.end(), "starts_once", e.name(), " has started without a new input");
     inputs.erase(input);
     free_from = one.ended + e.keep;
+  }
+}
+
+/// After `keep`, "its id is free again". So each confirmed input has met an incarnation that was still kept
+/// when the input was due, or has started one.
+void input_starts(const FlowEvidence& e) {
+  require(!e.outcome.has_dead_input, "input_starts", "an input of ", e.name(), " is a dead letter");
+  const auto inputs = e.actions("begin");
+  // The player calls only when all sent inputs have been handled.
+  const auto* final_call = *std::ranges::find_if(inputs, [](auto* one) { return one->step->has("final"); });
+  for (const auto* input : inputs) {
+    const auto handled = input->step->has("sent") ? final_call->issued : input->ended;
+    const auto is_met = [&](const Replay& first) {
+      return first.began < handled &&
+             input->issued + delay_of(*input) < e.last_end(first) + e.keep + 1ms + e.recorder.slack;
+    };
+    require(!input->has_succeeded() || std::ranges::any_of(e.first_replays(), is_met), "input_starts", *input,
+            " has started no workflow, although the id was free");
   }
 }
 
@@ -152,9 +206,15 @@ void result_is_found(const FlowEvidence& e, const Action& result, Moment first_e
   if (!result.error || result.error->code != ErrorCode::no_such_child ||
       result.ended + 1ms + e.recorder.slack > first_end + e.keep)
     return;
-  for (const auto* begin : e.actions("begin"))
-    require(!begin->has_succeeded() || begin->step->has("ms") || begin->ended + 1ms > result.issued,
-            "result_is_found", result, " misses ", *begin);
+  // If the receiver's node dies, "That is a failed attempt for the first message of the inbox". So each input
+  // that the player has retried later may have been a dead letter then.
+  auto dead = std::ranges::count_if(e.actions("begin"), [&](const Action* one) {
+    return one->step->has("retried") && one->issued > result.issued;
+  });
+  for (const auto* begin : e.actions("begin")) {
+    if (!begin->has_succeeded() || begin->step->has("ms") || begin->ended + 1ms > result.issued) continue;
+    require(begin->step->has("sent") && dead-- > 0, "result_is_found", result, " misses ", *begin);
+  }
 }
 
 }  // namespace
@@ -171,12 +231,10 @@ std::optional<Finding> audit_workflow(const Recorder& recorder, const History& h
     cancel_counts_once(e, first);
     for (const auto* cancel : e.actions("cancel_workflow"))
       if (cancel->has_succeeded() && (&first == &incarnations.front() || cancel->issued > first.began))
-        cancel_counts(first, *cancel);
+        cancel_counts(e, first, *cancel);
   }
-  // If the receiver's node dies, "That is a failed attempt for the first message of the inbox". So an input
-  // can become a dead letter, which the player retries later.
-  if (!e.is_calm && outcome.has_dead_input) return {};
   starts_once(e, incarnations);
+  input_starts(e);
   for (const auto* result : e.actions("result")) result_is_found(e, *result, incarnations.at(0).ended);
   return {};
 } catch (const Finding& finding) {
