@@ -185,6 +185,23 @@ TEST_CASE("rejected values do not count towards a child's max_restarts") {
   CHECK(site.count_of("child") == 10);
 }
 
+TEST_CASE("saves that calls and casts make too large do not count towards a child's max_restarts") {
+  for (const std::string_view way : {"burst", "casts", "one by one", "second half"}) {
+    CAPTURE(way);
+    SharedSave site("child");
+    site.begin_save();
+    for (int round = 0; round < 10; ++round) {
+      if (way == "casts")
+        site.cluster.cast("a", site.id, "add", encode(Add{5'000}));
+      else if (way == "second half")
+        site.await(site.call("add_slowly", AddSlowly{0, 5'000}));
+      else if (const auto* call = site.call("add", Add{5'000}); way == "one by one")
+        site.await(call);
+    }
+    CHECK(site.outcomes({site.call("add", Add{})}) == "o");
+  }
+}
+
 TEST_CASE("a sent message whose save the database rejects becomes a dead letter, and the later ones arrive") {
   Site site;
   site.reject_pages_above(100);

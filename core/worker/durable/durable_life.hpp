@@ -209,6 +209,7 @@ class DurableLife {
   bool had_stored_state_ = false;  ///< when it ended the child
   bool reports_erasure_ = true;
   bool is_undone_ = false;                     ///< its crash is only a failed attempt of a message
+  bool is_uncounted_ = false;                  ///< a handler has made its save fail; see max_restarts
   bool releases_at_end_ = false;               ///< its last save frees the entity's row
   bool records_effects_ = false;               ///< see store::Changes::has_effects
   bool starting_ = false;                      ///< its code runs without a message

@@ -47,6 +47,8 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
     return one.run != 0 && (one.run == culprit || (unsavable_ && one.revision == failed_save));
   });
   is_undone_ = is_sent || has_returned_error || has_suspects || (is_rejected && !failed.empty());
+  // Otherwise a few callers with large values could make the child fail for all.
+  is_uncounted_ = unsavable_ && (!failed.empty() || last_resumption_ >= failed_save);
   std::erase_if(failed, [&](const UnsavedMessage& one) {
     if (!one.reply) return true;
     if (one.message.number->of_a_life) one.reply->finish(error);  // no retry of it can come
@@ -87,6 +89,7 @@ std::vector<ReminderBook::Key> DurableLife::reminders_to_blame(std::uint64_t cul
 void DurableLife::describe_crash(protocol::event::WorkerDown& down) const {
   down.in_retry = failures_ && (failures_->was_retry() || handlers.transaction() != nullptr);
   down.undone = is_undone_ || saves.was_message_dropped();
+  down.is_uncounted = down.is_uncounted || is_uncounted_;
 }
 
 /// The callers of suspended handlers, too, get a true result only if the outcome of the save is known.

@@ -151,7 +151,7 @@ bool Evidence::spoils(const Run& run) const {
   return any("spoil", [&](const Action& one) { return belongs_to(*one.origin->run, run); });
 }
 
-/// "A failed save can count as an exception".
+/// "A failed save can count as an exception for `crashes_with_parent` and for a `temporary` child."
 bool Evidence::may_have_crashed(int number, Moment after, bool or_lost_node) const {
   const auto& faults = recorder.program.root.part("faults");
   const auto is_fault = [&](const Action& one) { return !one.step->is("faults") || !faults.options.empty(); };
