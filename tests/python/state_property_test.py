@@ -227,7 +227,9 @@ class PropertyTest(unittest.TestCase):
         as_in_release_0_4 = pack(Keeper().type.codecs.of(cls).write(state))
         for stored in saved(cls, state), as_in_release_0_4:
             self.assertEqual(typed(Keeper(cls).load(stored)), typed(state))
-        for old in Keeper(kind.hint if typing.get_origin(kind.hint) is dict else dict), Keeper(initial={}):
+        dicts = Keeper(kind.hint if typing.get_origin(kind.hint) is dict else dict), Keeper(initial={})
+        is_scalar = isinstance(decode(as_in_release_0_4)['value'], int | float | str | bytes)
+        for old in [Keeper(kind.hint)] if is_scalar else dicts:  # no dict has become a scalar
             self.assertRaises(ValueError, old.load, saved(cls, state))
 
 

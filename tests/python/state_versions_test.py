@@ -170,6 +170,26 @@ class ChangedClassTest(unittest.TestCase):
             for old in Keeper(initial={}), Keeper(dict[str, int]):
                 self.assertRaisesRegex(ValueError, 'struct of a later version', old.load, saved(cls, state))
 
+    def test_a_dict_may_have_the_mark_as_a_key(self):
+        board = make_dataclass('Board', [('pieces', dict)])
+        register_codec(board, encode=lambda one: one.pieces, decode=board)
+        for item in 'b', None, {'ada': 1}:
+            for size in 0, 20:
+                value = {'ph.bare_value': 'value', 'value': item} | dict.fromkeys(map(str, range(size)), item)
+                for hint in None, dict, dict[str, str], board:
+                    state = board(value) if hint is board else value
+                    stored = saved(hint, state)
+                    self.assertEqual(Keeper(hint).load(stored), state)
+                    self.assertEqual(unpackb(stored), value)
+                self.assertEqual(Keeper(wrapper(dict)).load(saved(dict, value)).value, value)
+
+    def test_a_dict_of_release_0_4_may_have_the_mark_as_a_key(self):
+        value = {'ph.bare_value': 'a', 'a': 'b'}
+        for keeper in Keeper(initial={}), Keeper(dict[str, str]), Keeper(dict[str, str] | None):
+            self.assertEqual(keeper.load(packb(value)), value)
+        cls = wrapper(int)
+        self.assertRaisesRegex(ValueError, 'struct of a later version', Keeper(int).load, saved(cls, cls(5)))
+
     def test_a_later_class_needs_no_declaration_and_an_earlier_one_keeps_its_fields(self):
         later = make_dataclass('Later', [('value', int), ('visits', int), ('note', str, 'a')])
         cls = wrapper(int)

@@ -14,7 +14,7 @@ from processhub.state_codecs import StateCodecs, allows_none
 from processhub.state_conversions import ConvertingCodecs, changes
 from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
 from processhub.state_records import UnknownFields
-from processhub.state_versions import RootClass
+from processhub.state_versions import RootClass, is_wide
 from processhub.unknown_fields import complete
 
 # msgpack writes 511 levels. Reading a level takes more frames than writing it, and what was saved must load.
@@ -41,6 +41,7 @@ class StateType:
         self._root_classes: dict[Any, RootClass] = {}
         self.class_name, self.codecs = class_name, StateCodecs(self.warn, {})
         self.converting = ConvertingCodecs(self.warn, self.codecs.unknown)
+        self.annotation = annotation
         self.has_converted = self.has_warned_of_no_state = False
         self.allows_none = annotation is not None and allows_none(annotation)
         try:
@@ -102,7 +103,7 @@ class State:
                 self._unknown.update(self._loaded)
                 full = complete(*self._newer, decode(self._pack_loaded(state)), is_root=True)
                 self._newer, data = (full, known), pack(full)
-            return data
+            return self._root.escaped(data, state)
         except Misfit as misfit:
             raise ValueError(f'cannot save state{misfit.path}: {misfit.why}') from None
         except RecursionError:
@@ -116,12 +117,12 @@ class State:
         """For a state that contradicts its hints. Loads it, to check that it can be and to report changes."""
         try:
             data = pack(self._converting.write(state), unhinted=True)
-            loaded = self._read_value(data)
+            loaded = self._read_value(self._root.escaped(data, state))
         except PACK_ERRORS as error:
             try:
                 data = packers.released(state)
                 self._converting.read(decode(data))
-                loaded = self._read_value(data)
+                loaded = self._read_value(self._root.escaped(data, state))
             except PACK_ERRORS:
                 raise (error if isinstance(error, Misfit) else misfit) from None
         if isinstance(state, dict) and type(state) is self._initial:
@@ -181,18 +182,23 @@ class State:
             self._unknown.clear()
 
     def _read_value(self, data: bytes) -> Any:
-        form = self._root.fit(decode(data))
+        form = self._root.fit(data)
         try:
             state = self._codec.read(form)
         except (Misfit, TypeError) as error:  # TypeError: a key is not hashable
             try:
-                state = self._converting.read(self._root.fit(decode(data)))  # release 0.2 ignored some hints
+                state = self._converting.read(self._root.fit(data))  # release 0.2 ignored some hints
             except Misfit:
                 if not isinstance(form, (list, tuple)):
-                    self._root.check(form, None)
+                    self._check(data, form, None)
                 raise error from None
-        self._root.check(form, state)
+        self._check(data, form, state)
         return state
+
+    def _check(self, data: bytes, form: Any, state: Any) -> None:
+        if not is_wide(data):
+            self._root.refuse_later_struct(form, state, self._shared.annotation or self._initial)
+        self._root.check(form, state)
 
     def _pack_loaded(self, state: Any) -> bytes:
         try:

@@ -4,18 +4,22 @@ import collections.abc
 import enum
 import typing
 from collections import deque
-from types import UnionType
+from types import NoneType, UnionType
 from typing import Any, Callable
 
 from processhub.binding import (MAPPINGS, Misfit, _by_label, _quote, fields_of, is_record, is_typed_dict,
                                 key_and_item)
 from processhub.custom_types import codec_of
+from processhub.encoding import decode
 from processhub.state_forms import SCALARS, TAG, StateCodec, tagged
 
 DROPS_ALL = '*'
 # A key in the form of a class with `ph_bare_value`, whose value is that attribute. Without it, the earlier
 # class would load the struct as its dict.
 MARK = 'ph.bare_value'
+_MARK_BYTES = MARK.encode()
+# The headers of a map and an array with a 32-bit size. No struct has enough fields to need one.
+_WIDE_MAP, _WIDE_ARRAY = b'\xdf', b'\xdd'
 
 
 def dropped_fields(cls: type) -> frozenset[str]:
@@ -42,6 +46,18 @@ def _is_marked(form: Any) -> bool:
     return type(name) is str and name != MARK and name in entries
 
 
+def is_wide(data: bytes) -> bool:
+    """If so, MARK can only be a key of the user's data."""
+    return data[:1] in (_WIDE_MAP, _WIDE_ARRAY)
+
+
+def _widened(data: bytes) -> bytes:
+    """The same map or array, for every reader of msgpack."""
+    is_map = data[0] == 0xde or data[0] < 0x90
+    size, rest = (bytes([data[0] & 0x0f]), data[1:]) if data[0] < 0xa0 else (data[1:3], data[3:])
+    return (_WIDE_MAP if is_map else _WIDE_ARRAY) + size.rjust(4, b'\0') + rest
+
+
 def _may_be(form: Any, hint: Any) -> bool:
     """By its structure alone. A reader cannot answer this, because a scalar hint reads every form."""
     cls, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
@@ -51,7 +67,7 @@ def _may_be(form: Any, hint: Any) -> bool:
     if isinstance(hint, typing.NewType):  # type: ignore[arg-type]
         return _may_be(form, hint.__supertype__)
     if cls in (typing.Union, UnionType):
-        return TAG in entries or any(_may_be(form, one) for one in arguments)
+        return TAG in entries or any(_may_be(form, one) for one in arguments if one is not NoneType)
     if codec := codec_of(cls):
         return _may_be(form, codec.hint)
     if is_stored_by_fields(cls) or is_typed_dict(cls):
@@ -104,13 +120,21 @@ class RootClass:
 
         return codec._replace(write=write) if self._has_named_fields and self._bare_value else codec
 
-    def fit(self, form: Any) -> Any:
+    def escaped(self, data: bytes, state: Any) -> bytes:
+        """Keeps a state that has MARK among its own keys from being taken for a struct."""
+        if self._has_named_fields or _MARK_BYTES not in data or is_stored_by_fields(type(state)):
+            return data
+        return _widened(data) if not is_wide(data) and _is_marked(decode(data)) else data
+
+    def fit(self, data: bytes) -> Any:
+        form = decode(data)
         if form is None or self._bare_value is None and not (self._fields and DROPS_ALL in self._dropped):
             return form
         if not self._has_named_fields and self._reads(form, self._cls):  # only its codec knows its form
             return form
         if self._bare_value is not None:
-            return {self._bare_value: form} if self._is_bare_value(form, self._bare_value) else form
+            is_bare = is_wide(data) or self._is_bare_value(form, self._bare_value)
+            return {self._bare_value: form} if is_bare else form
         return form if self._fields.keys() & _entries(form) else {}
 
     def _is_bare_value(self, form: Any, name: str) -> bool:
@@ -129,11 +153,18 @@ class RootClass:
                        'field of its class')
         return True
 
+    def refuse_later_struct(self, form: Any, state: Any, hint: Any) -> None:
+        """Release 0.4 has not escaped MARK. But a struct cannot have a scalar for a bare dict."""
+        if not _is_marked(form) or self._has_named_fields or is_stored_by_fields(type(state)):
+            return
+        entries = _entries(form)
+        bare = entries[entries[MARK]]
+        if type(bare) not in SCALARS or _may_be(bare, hint):
+            raise Misfit('the stored state is the struct of a later version, whose ph_bare_value is '
+                         f'{_quote(entries[MARK])}; it is kept. Run that version again')
+
     def check(self, form: Any, state: Any) -> None:
         """`state` is what the form was loaded as, or None if that has failed."""
-        if _is_marked(form) and not (self._has_named_fields or is_stored_by_fields(type(state))):
-            raise Misfit('the stored state is the struct of a later version, whose ph_bare_value is '
-                         f'{_quote(_entries(form)[MARK])}; it is kept. Run that version again')
         if not self._has_named_fields or form is None or not isinstance(state, self._cls | None):
             return
         if isinstance(form, dict):
