@@ -303,6 +303,24 @@ TEST_CASE("at each limit of activations, sent messages and reminders get their t
   }
 }
 
+TEST_CASE("sent messages get half of activation_rate, also if calls could use all of it at once") {
+  for (const int rate : {1, 3, 20}) {
+    CAPTURE(rate);
+    Site site({.activation_rate = static_cast<std::uint32_t>(rate)});
+    const int backlog = 10 * rate;
+    for (int number = 0; number < backlog; ++number) site.send(number);
+    site.cluster.run_for(500ms);
+    const int before = site.saved_among(0, backlog);
+    Calls calls;
+    for (int number = 0; number < 4'000; ++number) {
+      calls.push_back(site.add(backlog + number));
+      site.cluster.run_for(1ms);
+    }
+    CHECK(site.saved_among(0, backlog) - before >= std::max(4 * (rate / 2), 2));
+    CHECK(good(calls) >= rate);
+  }
+}
+
 TEST_CASE("at each limit of activations, calls and casts get their turn beside a backlog of sent messages") {
   constexpr int kBacklog = 1'000;
   for (const auto& config : {HubConfig{.max_active_entities = 4}, HubConfig{.activation_rate = 40}}) {

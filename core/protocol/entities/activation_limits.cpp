@@ -30,21 +30,28 @@ void ActivationLimits::list(std::vector<Concern>& out) const {
                  "call, cannot be evicted"});
 }
 
-bool ActivationLimits::has_rate(std::uint32_t quarters_left) {
+/// Waiting doorbells are tried only every kEvictAgain, and calls can use up the rate sooner. So up to half of
+/// the rate is kept for them. At a rate of 1, that is every other activation.
+bool ActivationLimits::has_rate(Cause cause, std::uint32_t quarters_left) {
   if (ctx_.now - second_began_ >= std::chrono::seconds(1)) {
     second_began_ = ctx_.now;
-    in_this_second_ = 0;
+    in_this_second_ = doorbells_in_this_second_ = 0;
   }
   const auto rate = ctx_.config.activation_rate;
-  return in_this_second_ < rate - rate / 4 * quarters_left;
+  const auto most = rate - rate / 4 * quarters_left;
+  const auto share = std::max(rate / 2, was_last_a_doorbell_ ? 0U : 1U);
+  const std::size_t unused = share - std::min(share, doorbells_in_this_second_);
+  if (cause == Cause::doorbell) return in_this_second_ < (unused != 0 ? rate : most);
+  return in_this_second_ + std::min(unused, doorbells_.size()) < most;
 }
 
 Result<bool> ActivationLimits::admit(const std::string& id, Cause cause, std::size_t active,
                                      std::size_t starting) {
   const auto& config = ctx_.config;
-  const bool is_within_rate = has_rate(cause == Cause::call ? 0 : kLeftToCalls);
+  const bool is_within_rate = has_rate(cause, cause == Cause::call ? 0 : kLeftToCalls);
   if (is_within_rate && has_room(active + reserved_)) {
     was_last_a_doorbell_ = cause == Cause::doorbell;
+    if (was_last_a_doorbell_) ++doorbells_in_this_second_;
     doorbells_.remove(id);  // each activation reads the inbox and the reminders
     return ++in_this_second_, true;
   }
@@ -64,7 +71,8 @@ std::optional<std::string> ActivationLimits::next_doorbell(std::size_t active, b
   if (ctx_.now < doorbells_due_) return std::nullopt;
   reserved_ = 0;
   doorbells_due_ = doorbells_.empty() ? kNever : ctx_.now + kEvictAgain;
-  if (doorbells_.empty() || !may_start || !has_rate(kLeftToCallsAndCasts)) return std::nullopt;
+  if (doorbells_.empty() || !may_start || !has_rate(Cause::doorbell, kLeftToCallsAndCasts))
+    return std::nullopt;
   if (has_room(active)) return doorbells_due_ = ctx_.now, doorbells_.take_first();
   if (ctx_.now - last_eviction_ >= kEvictAgain) order_evictions(doorbells_.size());
   return std::nullopt;
@@ -99,7 +107,8 @@ std::optional<std::string> ActivationLimits::on_down(std::uint64_t serial) {
   if (const auto ended = evictable_.extract(serial)) bytes_ -= ended.mapped();
   fruitless_since_ = kNever;
   const bool is_turn_of_calls = was_last_a_doorbell_ && !waiting_.empty();
-  if (is_turn_of_calls || doorbells_.empty() || !has_rate(kLeftToCallsAndCasts)) return waiting_.take_first();
+  if (is_turn_of_calls || doorbells_.empty() || !has_rate(Cause::doorbell, kLeftToCallsAndCasts))
+    return waiting_.take_first();
   ++reserved_;
   doorbells_due_ = ctx_.now;
   return std::nullopt;

@@ -3,7 +3,7 @@
 // because it would lose its state. Loop thread.
 //
 // Calls and casts wait in the router, which retries them. Doorbells wait here. While both kinds wait, they
-// take turns at the room that an eviction frees, so that neither can starve the other.
+// take turns at the room that an eviction frees and share the rate, so that neither can starve the other.
 #pragma once
 
 #include <algorithm>
@@ -51,7 +51,7 @@ class ActivationLimits {
   bool has_room(std::size_t active) const {
     return active < ctx_.config.max_active_entities && !has_too_many_bytes();
   }
-  bool has_rate(std::uint32_t quarters_left);
+  bool has_rate(Cause cause, std::uint32_t quarters_left);
   bool makes_room_for(const std::string& id, Cause cause, WaitingIds& queue);
   void order_evictions(std::size_t count);
   bool are_all_busy() const;
@@ -75,6 +75,7 @@ class ActivationLimits {
   Time refusal_shown_until_{};
   Time second_began_{};
   std::uint32_t in_this_second_ = 0;
+  std::uint32_t doorbells_in_this_second_ = 0;
 };
 
 }  // namespace processhub::protocol
