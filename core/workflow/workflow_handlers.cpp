@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <sstream>
 
 #include "core/api/idempotency.hpp"
 #include "core/api/msgpack_json.hpp"
@@ -71,6 +72,21 @@ bool is_same_input(const Bytes& stored, const Bytes& loaded, const Bytes& given)
   if (stored == loaded) return false;
   const std::array values{json_to_show(stored), json_to_show(loaded), json_to_show(given)};
   return values[0] && values[1] && values[2] && has_stored_fields(*values[0], *values[1], *values[2]);
+}
+
+bool has_cancel_decided_a_race(const Journal& journal) {
+  return std::ranges::any_of(journal.steps, [&](const auto& entry) {
+    const auto& race = entry.second;
+    if (race.kind != StepKind::first_of) return false;
+    const auto winner = decode<std::size_t>(race.value.bytes);
+    if (!winner) return false;
+    std::istringstream members(race.peer);  // such as "2, 3"
+    std::uint32_t position = 0;
+    for (std::size_t index = 0; index <= *winner; ++index) (members >> position).ignore();
+    const auto step = journal.steps.find(position);
+    return step != journal.steps.end() && step->second.error &&
+           step->second.cancel == journal.earlier_cancels;
+  });
 }
 
 }  // namespace
@@ -184,6 +200,15 @@ Result<void> WorkflowWorker::keep_signal(std::string_view name, Bytes body) {
   return {};
 }
 
+/// Release 0.4 has stored a cancel as pending although the function had seen the index of a `first_of` that
+/// it had decided. The replay corrects that, and would use up a new cancel that was merged in before. A
+/// blocked workflow is not replayed, so there the journal has to tell.
+void WorkflowWorker::settle_stored_cancel() {
+  if (execution_ || !journal_.is_cancel_pending() || !has_cancel_decided_a_race(journal_)) return;
+  if (journal_.status == WorkflowStatus::running) execute();
+  if (journal_.status == WorkflowStatus::blocked) journal_.cancellation = Cancellation::delivered;
+}
+
 /// A sent one may overtake the input, as a signal can.
 void WorkflowWorker::cancel(Delivery& delivery) {
   forget_if_expired();
@@ -191,6 +216,7 @@ void WorkflowWorker::cancel(Delivery& delivery) {
   const auto& reply_to = handler_run().reply_to;
   if (is_pending && (handler_run().way == Way::call || (reply_to && reply_to->label == kPassedCancelLabel)))
     return detail::answer(delivery, Result<void>(not_started(ctx().id()))), advance();
+  settle_stored_cancel();
   if (!journal_.has_ended() &&
       std::exchange(journal_.cancellation, Cancellation::requested) == Cancellation::delivered)
     ++journal_.earlier_cancels;

@@ -50,6 +50,7 @@ class WorkflowWorker final : public Worker {
   WallTime arrival() const { return recorder_->now() - handler_run().waited; }
   bool is_empty() const;
   Result<void> accept_input(Bytes input);
+  void settle_stored_cancel();
   void await_output(Delivery& delivery, Result<void> accepted);
   Result<void> add_waiter(Delivery& delivery);
   Result<void> keep_signal(std::string_view name, Bytes body);

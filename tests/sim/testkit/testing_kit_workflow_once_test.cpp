@@ -51,6 +51,39 @@ TEST_CASE("workflow cancels: a cancelled loser of first_of wins the next one") {
   CHECK(flows.result() == "1");
 }
 
+TEST_CASE("workflow cancels: a second cancel counts if release 0.4 has stored the first as pending") {
+  // A function that does not read the index leaves the same journal as that release.
+  const auto version = [](bool reads_index, bool throws) -> Function {
+    return [=](ph::Steps& steps) -> Text {
+      if (steps.key() == "boss") co_return (co_await steps.receive<Note>("note")).value().text;
+      const auto note = steps.receive<Note>("note");
+      const auto offer = steps.sleep("offer", 1h);
+      const auto race = steps.first_of("race", note, offer);
+      if (reads_index) co_await race;
+      const Begin approval;
+      static_cast<void>(co_await steps.call("approve", "flow/boss", approval));
+      if (throws) throw std::runtime_error("a bug");
+      co_return (co_await steps.sleep("trial", 10s)) ? "slept" : "cancelled";
+    };
+  };
+  for (const bool is_blocked : {false, true})
+    for (const bool cancels_again : {false, true}) {
+      CAPTURE(is_blocked);
+      Flows flows(version(false, is_blocked));
+      const auto send = [&](const char* id, const auto& message) {
+        REQUIRE(flows.send("a", id, message));
+        flows.run_for(5s);
+      };
+      flows.begin();
+      send("flow/1", ph::CancelWorkflow{});
+      if (is_blocked) send("flow/boss", Note{});
+      flows.deploy(version(true, false));
+      if (cancels_again) send("flow/1", ph::CancelWorkflow{});
+      is_blocked ? send("flow/1", ph::RetryWorkflow{}) : send("flow/boss", Note{});
+      CHECK(flows.result() == (cancels_again ? "cancelled" : "slept"));
+    }
+}
+
 TEST_CASE("workflow cancels: a cancel and a signal are kept for an input that is due after keep") {
   Flows flows(
       [](ph::Steps& steps) -> Text {
