@@ -87,6 +87,8 @@ void HubLoop::notify(protocol::Effect&& effect) {
     world_.hooks.user_event(std::move(user->name), user->from, std::move(user->body));
   } else if (auto* topic = get_if<protocol::effect::TopicDelivery>(&effect)) {
     world_.hooks.published(topic->subscription, std::move(topic->message));
+  } else if (holds_alternative<protocol::effect::TopicLoss>(effect)) {
+    return;  // no subscription of a program asks for reports yet
   } else {
     auto& query = get<protocol::effect::AdminQuery>(effect);
     if (query.verb == "inspect") query.connections = world_.node.transport.connections();
