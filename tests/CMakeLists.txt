@@ -249,6 +249,13 @@ foreach(program IN ITEMS faulty_node keyed_caller)
   target_compile_options(${program} PRIVATE ${ph_test_speed})
 endforeach()
 
+ph_executable(exit_in_handler SOURCES programs/exit_in_handler.cpp LIBS processhub::processhub)
+target_compile_options(exit_in_handler PRIVATE ${ph_test_speed})
+foreach(handler IN ITEMS topic callback child_data client destroyed)
+  add_test(NAME checks/exit_in_handler_${handler} COMMAND exit_in_handler ${handler})
+  set_tests_properties(checks/exit_in_handler_${handler} PROPERTIES LABELS checks TIMEOUT 60)
+endforeach()
+
 # The public templates are compiled into the program, so it has AddressSanitizer whatever the library has.
 if(NOT PROCESSHUB_SANITIZE STREQUAL "thread" AND NOT CMAKE_CROSSCOMPILING)
   file(GLOB ordinary_sources CONFIGURE_DEPENDS programs/ordinary_code/*.cpp)

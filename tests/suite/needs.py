@@ -29,6 +29,7 @@ OTHERS = {
     'live/checkout_demo': ('demo', ''),
     'live/containers': ('hubd hubctl zmq-monitor plugin_counter', 'iproute2 python3-yaml curl'),
     r'checks/(linked_first\w+|ordinary_code)': (r'\1', ''),
+    'checks/exit_in_handler': ('exit_in_handler', ''),
     'checks/(exports|linker)': ('processhub_testing', ''),
     'checks/(alerts|dashboard)': ('', 'promtool'),
     'checks/clang': ('', 'clang libprotobuf-dev'),

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/thread_name.hpp"
+#include "core/runtime/calls/let_go.hpp"
 
 namespace processhub::runtime {
 
@@ -43,6 +44,7 @@ bool CallbackPool::on_own_thread() const { return pool_of_this_thread == this; }
 
 void CallbackPool::work() {
   name_this_thread("ph-callbacks");
+  watch_for_exit();
   pool_of_this_thread = this;
   UniqueLock lock(mutex_);
   for (;;) {

@@ -10,14 +10,25 @@
 namespace processhub::runtime {
 namespace {
 
-/// The end of the program waits for them.
+constinit thread_local bool has_left_handler = false;
+
+/// exit() destroys the thread-local objects of its thread before any static object.
+struct ExitWatch {
+  ExitWatch() = default;
+  ExitWatch(const ExitWatch&) = delete;
+  ExitWatch& operator=(const ExitWatch&) = delete;
+  ~ExitWatch() { has_left_handler = true; }
+};
+
+/// The end of the program waits for them, unless it runs in a handler, for which they may be waiting.
 class Ends {
  public:
   Ends() = default;
   Ends(const Ends&) = delete;
   Ends& operator=(const Ends&) = delete;
   ~Ends() {
-    if (!home_.left()) threads_.join_until(std::chrono::steady_clock::now() + std::chrono::hours(24));
+    if (home_.left() || detail::is_exiting()) return;
+    threads_.join_until(std::chrono::steady_clock::now() + std::chrono::hours(24));
   }
   void add(std::function<void()> end) {
     threads_.reap();
@@ -30,6 +41,10 @@ class Ends {
 };
 
 }  // namespace
+
+void watch_for_exit() { static thread_local const ExitWatch watch; }
+
+bool detail::is_exiting() { return has_left_handler; }
 
 void detail::run_elsewhere(std::function<void()> end) {
   static Ends all;

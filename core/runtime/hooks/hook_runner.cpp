@@ -5,6 +5,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/base/thread_name.hpp"
+#include "core/runtime/calls/let_go.hpp"
 
 namespace processhub::runtime {
 
@@ -111,6 +112,7 @@ HookRunner::Counters HookRunner::counters() const { return {threw_.load(), slow_
 
 void HookRunner::work() {
   name_this_thread("ph-hooks");
+  watch_for_exit();
   this_is_a_hook_thread = true;
   queue_.work(
       [this](const HookQueue::Item& item) { std::visit([&](const auto& event) { run(event); }, item); });

@@ -111,7 +111,11 @@ class HookRunner {
   void stop();
   /// True on the thread of any HookRunner.
   static bool on_hook_thread();
-  bool on_own_thread() const { return thread_.get_id() == std::this_thread::get_id(); }
+  /// Includes the threads of the hooks that alter a spec.
+  bool on_own_thread() const {
+    return thread_.get_id() == std::this_thread::get_id() || alterer_.on_own_thread() ||
+           starter_.on_own_thread();
+  }
 
   struct Counters {
     std::uint64_t threw = 0;

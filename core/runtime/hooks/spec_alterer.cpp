@@ -7,6 +7,7 @@
 #include "core/api/error_text.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/thread_name.hpp"
+#include "core/runtime/calls/let_go.hpp"
 
 namespace processhub::runtime {
 
@@ -74,6 +75,7 @@ void SpecAlterer::stop() {
 
 void SpecAlterer::work() {
   name_this_thread("ph-alter-spec");
+  watch_for_exit();
   UniqueLock lock(mutex_);
   for (;;) {
     more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !jobs_.empty(); });

@@ -44,6 +44,7 @@ class SpecAlterer {
   std::size_t expire(Time now);
   /// Ends the thread; what waits is refused. Waits for the handler that runs.
   void stop();
+  bool on_own_thread() const { return thread_.get_id() == std::this_thread::get_id(); }
 
  private:
   struct Job {

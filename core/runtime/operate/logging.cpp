@@ -149,7 +149,9 @@ class Writer {
     file_->set_level(spdlog::level::off);
     out_.set_pattern(kTextPattern, spdlog::pattern_time_type::utc);
   }
-  ~Writer() {
+  ~Writer() = delete;
+  /// Writes the lines that wait, and ends the thread. Later lines are not written.
+  void close() {
     {
       const LockGuard lock(mutex_);
       stopping_ = true;
@@ -290,14 +292,13 @@ class Writer {
   std::thread thread_;  // last: it uses all of the above
 };
 
-/// Ends the writer with the program.
+/// Ends the writer with the program. Nothing is destroyed, because a hub may log later: one in a global
+/// variable, or one that still runs when a handler calls exit().
 class WriterOfProcess {
  public:
   WriterOfProcess() : now_(make()) {}
-  WriterOfProcess(const WriterOfProcess&) = delete;
-  WriterOfProcess& operator=(const WriterOfProcess&) = delete;
-  ~WriterOfProcess() {
-    if (const auto* last = now_.load(); !last->home().left()) delete last;
+  void close() {
+    if (auto* last = now_.load(); !last->home().left()) last->close();
   }
   Writer& get() {
     if (auto* now = now_.load(); !now->home().left()) return *now;
@@ -317,7 +318,9 @@ class WriterOfProcess {
 };
 
 Writer& Writer::the() {
-  static WriterOfProcess writer;
+  static constexpr auto kClose = [](WriterOfProcess* ended) { ended->close(); };
+  static auto& writer = *std::make_unique<WriterOfProcess>().release();
+  static const std::unique_ptr<WriterOfProcess, decltype(kClose)> closer(&writer);
   return writer.get();
 }
 
