@@ -57,15 +57,18 @@ class TakenCommands {
     return false;
   }
 
-  /// Calls drop(command) for each command that was taken or is still queued.
+  /// Calls drop(command) for each command that was taken or is queued now. Later ones stay, or a program that
+  /// goes on sending could keep the loop here for ever.
   template <class Drop>
   void drop_all(Drop drop) {
-    do {
+    const auto drop_taken = [&] {
       for (auto* batch : {&express_, &line_}) {
         for (; !batch->done(); ++batch->next) drop(batch->items[batch->next]);
         batch->clear();
       }
-    } while (queue_.take(line_.items, express_.items));
+    };
+    drop_taken();
+    if (queue_.take(line_.items, express_.items)) drop_taken();
   }
 
  private:

@@ -7,6 +7,7 @@
 #include "core/base/mutation.hpp"
 #include "core/node/batch_writers.hpp"
 #include "core/node/open_answers.hpp"
+#include "core/protocol/hub/event_budget.hpp"
 #include "core/protocol/messaging/direct_calls.hpp"
 #include "core/worker/durable/durable_life.hpp"
 
@@ -189,7 +190,20 @@ Result<void> NodeIngress::tell(protocol::Event event) {
   }
   const QueueCost cost{body_size(event)};
   Command command{std::move(event)};
+  if (holds_alternative<event::DispatchEvent>(command.event)) return push_event(command, cost);
   return push(command, LoopTraffic::kNone, cost);
+}
+
+Result<void> NodeIngress::push_event(Command& command, QueueCost cost) {
+  auto* budget = node_.core.event_budget();
+  if (budget == nullptr || home_.left()) return push(command, LoopTraffic::kNone, cost);
+  auto& event = get<event::DispatchEvent>(command.event);
+  if (!budget->reserve(event)) return protocol::EventBudget::refusal();
+  event.is_reserved = true;
+  const auto bytes = protocol::EventBudget::size_of(event);
+  auto pushed = push(command, LoopTraffic::kNone, cost);
+  if (!pushed) budget->release(bytes);
+  return pushed;
 }
 
 // -- from workers

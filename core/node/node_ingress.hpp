@@ -27,7 +27,7 @@ class NodeIngress {
   Result<void> tell(protocol::Event event);
 
   // No limit applies to these two, because the core must receive them.
-  /// From a worker's life cycle, or from the store.
+  /// From a worker's life cycle, from the store, or from the hub itself.
   void report(protocol::Event&& event);
   void answer(protocol::ReplyRef to, Result<Bytes>&& result);
 
@@ -52,6 +52,8 @@ class NodeIngress {
   Result<void> push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost) {
     return push(command, bucket, cost, node_.process.caller_has_low_priority());
   }
+  /// A user's event also needs room in the event queue.
+  Result<void> push_event(Command& command, QueueCost cost);
   Result<void> on_pushed(Pushed pushed);
 
   const HomeProcess home_{};

@@ -71,6 +71,11 @@ void NodeLoop::turn(Duration timeout) {
   if (does_own_work && node_.core.kept_house()) slice_.end_turn(ended);
 }
 
+void NodeLoop::count(protocol::event::PublicationsDropped dropped) {
+  step(std::move(dropped));
+  has_work_ = true;
+}
+
 void NodeLoop::poll(Duration timeout) {
   has_work_ = !arrivals_.empty();
   if (!has_work_) {
@@ -172,7 +177,7 @@ void NodeLoop::renew_worker_lease() {
 void NodeLoop::shut_down(StopWorkers how, const std::vector<ChildInfo>& children) {
   PH_CHECK(!shutdown_);
   save_registry(true);
-  shutdown_.emplace(NodeShutdown::Parts{node_, taken_, answers_, performer_}, how, children);
+  shutdown_.emplace(NodeShutdown::Parts{node_, taken_, answers_, performer_, output_}, how, children);
   read_clock();
   if (!has_ended()) continue_shutdown();
 }

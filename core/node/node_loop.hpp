@@ -25,6 +25,8 @@ class NodeLoop {
   Duration prepare_to_sleep();
   /// Waits for the transport up to `timeout`, then works.
   void turn(Duration timeout);
+  /// Between two turns, and also after the last one.
+  void count(protocol::event::PublicationsDropped dropped);
 
   /// The core wants this node to end.
   bool is_terminated() const { return performer_.terminated(); }

@@ -13,6 +13,7 @@ NodeShutdown::NodeShutdown(Parts parts, StopWorkers how, const std::vector<Child
       taken_(parts.taken),
       answers_(parts.answers),
       performer_(parts.performer),
+      output_(parts.output),
       how_(how) {
   if (performer_.terminated()) {
     node_.stopped.message = "the hub ended: " + performer_.why_terminated();
@@ -80,13 +81,16 @@ void NodeShutdown::close() {
   node_.workers->close_gates();
   node_.commands.close();
   drop_commands();
+  node_.core.end_events(effects_);
+  notify_program();
   for (const auto& answer : node_.core.abandon_calls())
     OpenAnswers::end_call(node_.callbacks, answer, in_flight());
   node_.transport.close();
   phase_ = Phase::done;
 }
 
-/// Takes what is in the queue; only the ends of workers and the answers to direct calls still count.
+/// Takes what is in the queue; only the ends of workers, the answers to direct calls, and what the program's
+/// own handlers are owed still count.
 void NodeShutdown::drop_commands() {
   taken_.drop_all([&](Command& command) { drop(command); });
 }
@@ -106,9 +110,24 @@ void NodeShutdown::drop(Command& command) {
     end_direct_call(answer->to, std::move(answer->answer));
   } else if (const auto* answers = get_if<event::SendAnswers>(&command.event)) {
     end_direct_calls(answers->batch);
+  } else if (holds_alternative<event::DispatchEvent>(command.event) ||
+             holds_alternative<event::PublishTopic>(command.event) ||
+             holds_alternative<event::PublicationsDropped>(command.event)) {
+    node_.core.step_at_end(std::move(command.event), effects_);
+    notify_program();
   } else {
     drop_message(command.event);
   }
+}
+
+/// The program's handlers outlive the node. Its workers and peers get nothing any more.
+void NodeShutdown::notify_program() {
+  namespace effect = protocol::effect;
+  for (auto& one : effects_)
+    if (holds_alternative<effect::UserEvent>(one) || holds_alternative<effect::RunHook>(one) ||
+        holds_alternative<effect::TopicDelivery>(one) || holds_alternative<effect::TopicLoss>(one))
+      output_.notify(std::move(one));
+  effects_.clear();
 }
 
 void NodeShutdown::drop_message(protocol::Event& event) {

@@ -20,6 +20,7 @@ class NodeShutdown {
     TakenCommands& taken;
     OpenAnswers& answers;
     EffectPerformer& performer;
+    LoopOutput& output;
   };
 
   /// `children`: of this node. Only StopWorkers::with_state needs them.
@@ -46,6 +47,7 @@ class NodeShutdown {
   void close();
   void drop_commands();
   void drop(Command& command);
+  void notify_program();
   void drop_message(protocol::Event& event);
   void end_direct_calls(const std::vector<protocol::PostedMessage>& left);
   void end_direct_calls(const protocol::AnswerBatch& answers);
@@ -55,6 +57,7 @@ class NodeShutdown {
   TakenCommands& taken_;
   OpenAnswers& answers_;
   EffectPerformer& performer_;
+  LoopOutput& output_;
   const StopWorkers how_;
   Phase phase_ = Phase::saving;
   Time deadline_{};

@@ -121,7 +121,8 @@ struct Extras<request::Start> {
 };
 template <>
 struct Extras<request::Dispatch> {
-  NodeId from{};  ///< another node that dispatched it; none: this one
+  NodeId from{};             ///< another node that dispatched it; none: this one
+  bool is_reserved = false;  ///< in the node's EventBudget
 };
 
 /// A request on its way into the core.

@@ -41,6 +41,8 @@ struct Identity {
   std::map<std::string, Duration, std::less<>> workflow_keeps{};  ///< WorkflowOptions::keep, by type
   /// The content of `registry_file`; null: there is none. The core empties it when it starts.
   std::shared_ptr<RegistryUpdate> registry{};
+  /// How many more bytes of events the program's handlers take now; none: any number.
+  std::function<std::size_t()> event_room{};
 
   void set_views_and_workflows(const WorkerTypes& all) {
     views = view_types_of(all);

@@ -191,8 +191,12 @@ Result<void> Hub::publish_raw(std::string_view topic, std::string_view message, 
       event::PublishTopic{std::string(topic), std::string(message), std::move(body), options.reliable});
 }
 Result<SubscriptionId> Hub::subscribe(std::string_view pattern, TopicHandler handler) {
+  return subscribe(pattern, std::move(handler), MissedHandler());
+}
+Result<SubscriptionId> Hub::subscribe(std::string_view pattern, TopicHandler handler,
+                                      MissedHandler on_missed) {
   if (!impl_) return runtime::MovedFrom();
-  return impl_->subscribe(pattern, std::move(handler));
+  return impl_->subscribe({std::string(pattern), std::move(handler), std::move(on_missed)});
 }
 void Hub::unsubscribe(SubscriptionId subscription) {
   if (!impl_) return;
@@ -220,7 +224,7 @@ void Hub::on_event(std::string name, EventHandler handler) {
 }
 Result<void> Hub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
   if (!impl_) return runtime::MovedFrom();
-  return impl_->submit(request::Dispatch{std::move(name), std::move(body), scope, priority}, {});
+  return impl_->dispatch({std::move(name), std::move(body), scope, priority});
 }
 
 Future<std::uint64_t> Hub::lock(std::string reason, int level, WhileLocked below) {

@@ -102,7 +102,7 @@ Result<void> Hub::Impl::make_http_parts(const HubConfig& config) {
 Hub::Impl::~Impl() {
   if (gateway_) gateway_->close({});
   for (auto& node : nodes_) node->stop(StopWorkers::at_once);
-  hooks_.stop();
+  nodes_.empty() ? hooks_.stop() : hooks_.stop(node().config().shutdown_timeout);
   callbacks_.stop();
   nodes_.clear();
 }
@@ -137,26 +137,24 @@ void Hub::Impl::note_refused(const Principal& who, const Error& why) {
   log_.warn(LogPart::clients, "refused a request of " + who.str() + ": " + why.message);
 }
 
+/// The subscriptions go first, or a publication on another thread could pass them.
 void Hub::Impl::use(std::unique_ptr<HubNode> node) {
+  for (auto& [id, pattern] : hooks_.subscriptions())
+    node->ingress().report(event::SubscribeTopic{protocol::SubscriberKind::program, id, std::move(pattern)});
   current_.store(node.get());
   if (nodes_.empty()) listener_.store(node.get());
   nodes_.push_back(std::move(node));
   nodes_.back()->start();
-  using protocol::SubscriberKind;
-  for (auto& [id, pattern] : hooks_.subscriptions()) {
-    [[maybe_unused]] const auto told =
-        nodes_.back()->ingress().tell(event::SubscribeTopic{SubscriberKind::program, id, std::move(pattern)});
-  }
 }
 
-Result<Hub::Impl::Subscription> Hub::Impl::begin_subscribe(std::string_view pattern,
-                                                           Hub::TopicHandler handler) {
-  if (auto good = check_topic_pattern(pattern); !good) return good.error();
-  if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
+Result<Hub::Impl::Subscription> Hub::Impl::begin_subscribe(runtime::TopicSubscriber subscriber) {
+  if (auto good = check_topic_pattern(subscriber.pattern); !good) return good.error();
+  if (!subscriber.on_publication) return {ErrorCode::invalid, "subscribe: a handler is needed"};
   if (home_.left()) return runtime::HomeProcess::error();
-  const auto id = at_hub_priority([&] { return hooks_.subscribe(std::string(pattern), std::move(handler)); });
-  const auto told = node().ingress().tell(
-      event::SubscribeTopic{protocol::SubscriberKind::program, id, std::string(pattern)});
+  auto pattern = subscriber.pattern;
+  const auto id = at_hub_priority([&] { return hooks_.subscribe(std::move(subscriber)); });
+  const auto told =
+      node().ingress().tell(event::SubscribeTopic{protocol::SubscriberKind::program, id, std::move(pattern)});
   if (!told) {
     at_hub_priority([&] { hooks_.unsubscribe(id); });
     return told.error();
@@ -168,8 +166,8 @@ Result<Hub::Impl::Subscription> Hub::Impl::begin_subscribe(std::string_view patt
   return Subscription{id, ask(request::Unlock{kNoLock})};
 }
 
-Result<SubscriptionId> Hub::Impl::subscribe(std::string_view pattern, Hub::TopicHandler handler) {
-  const auto begun = begin_subscribe(pattern, std::move(handler));
+Result<SubscriptionId> Hub::Impl::subscribe(runtime::TopicSubscriber subscriber) {
+  const auto begun = begin_subscribe(std::move(subscriber));
   if (!begun) return begun.error();
   if (check_may_wait("subscribe()")) begun->in_place.wait_for(std::chrono::seconds(5));
   return begun->id;
@@ -200,6 +198,12 @@ Result<void> Hub::Impl::alter_static_children(HubConfig& config) {
 }
 
 Result<void> Hub::Impl::submit(request::Any request, runtime::Answer answer) {
+  if (auto* event = get_if<request::Dispatch>(&request)) {  // of a worker, which gets no result
+    const auto name = event->name;
+    auto sent = dispatch(std::move(*event));
+    node().ingress().check_sent({}, name, sent);
+    return sent;
+  }
   auto* start = get_if<request::Start>(&request);
   if (start == nullptr || !hooks_.alters() || home_.left())
     return submit_unaltered(std::move(request), std::move(answer));
@@ -379,7 +383,7 @@ Result<void> Hub::Impl::leave_and_stop() {
   }
   const auto until = boot_now() + Duration(last.config().drain_timeout);
   auto left = leave(last);
-  hooks_.await_shutdown(until);
+  hooks_.drain(until);
   last.stop(StopWorkers::gracefully);
   stopped_.ring();
   return left;

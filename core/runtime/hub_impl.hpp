@@ -56,9 +56,10 @@ class Hub::Impl final : public runtime::AdminHub {
     SubscriptionId id = 0;
     Future<void> in_place{};  ///< its result means nothing
   };
-  Result<Subscription> begin_subscribe(std::string_view pattern, Hub::TopicHandler handler);
-  Result<SubscriptionId> subscribe(std::string_view pattern, Hub::TopicHandler handler);
+  Result<Subscription> begin_subscribe(runtime::TopicSubscriber subscriber);
+  Result<SubscriptionId> subscribe(runtime::TopicSubscriber subscriber);
   void unsubscribe(SubscriptionId id);
+  Result<void> dispatch(request::Dispatch event) { return submit_unaltered(std::move(event), {}); }
   Result<void> stop();
   void wait_for_signal();
   std::string termination_reason() const;

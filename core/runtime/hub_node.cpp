@@ -150,6 +150,7 @@ protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
   identity.set_views_and_workflows(*shared_.types);
   identity.registry = storage_.registry.content;
   if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());
+  identity.event_room = std::bind_front(&HookRunner::event_room, &shared_.hooks);
   return identity;
 }
 
@@ -204,7 +205,8 @@ void HubNode::stop(StopWorkers how) {
 HubStats HubNode::stats() const {
   auto stats = cluster().stats();
   const auto workers = host_->counts();
-  stats.dead_letters += dead_letters_.load() + workers.dead_letters;
+  stats.dead_letters +=
+      dead_letters_.load() + workers.dead_letters + shared_.hooks.counters().discarded_events;
   stats.worker_crashes = std::max(stats.worker_crashes, workers.crashes);
   return stats;
 }

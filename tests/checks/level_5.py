@@ -71,6 +71,7 @@ SNIPPETS = [
     (in_function('ph::Trace::start().with_state("a=b");'), DISCARDED),
     (in_function('hub.call("a", Names{}).then([](const auto&) { return flush(); });'), NEVER_RUNS),
     (in_function('hub.subscribe("a", [](const ph::TopicMessage&) { return flush(); });'), NEVER_RUNS),
+    (in_function('hub.subscribe("a", [](const auto&) {}, [](const ph::Missed&) { return flush(); });'), NEVER_RUNS),
     (in_function('client.subscribe("a", [](const ph::TopicMessage&) { return flush(); });'), NEVER_RUNS),
     (in_function('hub.on_event("a", [](ph::NodeId, const ph::Bytes&) { return flush(); });'), NEVER_RUNS),
     (in_function("(void)ctx.blocking([] { return flush(); });"), NEVER_RUNS),

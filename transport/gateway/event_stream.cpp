@@ -1,5 +1,7 @@
 #include "transport/gateway/event_stream.hpp"
 
+#include <algorithm>
+
 namespace processhub::gateway {
 
 /// A page that creates a new EventSource cannot set the header. Once it reconnects, the header is newer,
@@ -18,6 +20,18 @@ EventStream::EventStream(ExchangePtr exchange) : exchange_(std::move(exchange)) 
 
 std::string EventStream::event(std::string_view data, std::string_view id) {
   return std::string("data: ").append(data).append("\nid: ").append(id).append("\n\n");
+}
+
+/// The event `missed` has only a number. For an inexact loss that is its upper bound, or 1.
+void EventStream::add_loss(const Missed& loss) {
+  early_losses_ += std::max<std::uint64_t>(loss.count, 1);
+  report_missed();
+}
+
+/// The next id has to pass the loss, or a reader that resumes would get the report again.
+void EventStream::report_missed() {
+  if (!reader.is_catching_up()) missed_ += std::exchange(early_losses_, 0);
+  if (missed_ != 0 && write({})) needs_id = true;
 }
 
 bool EventStream::write(std::string_view events) {

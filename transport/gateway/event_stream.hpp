@@ -28,6 +28,12 @@ class EventStream {
     return std::chrono::floor<std::chrono::milliseconds>(boot_now() - began_);
   }
   void add_missed(std::uint64_t count) { missed_ += count; }
+  /// A loss of the subscription. While the reader catches up, the replay may make up for it.
+  void add_loss(const Missed& loss);
+  /// For the next request of the replay, which covers all losses so far.
+  void forget_early_losses() { early_losses_ = 0; }
+  /// Writes the event `missed` if anything is unreported, and the reader has room for it.
+  void report_missed();
   /// Reports what was missed, and then writes the events. False: the reader is too slow, or has left.
   bool write(std::string_view events);
   /// As the event `position`, because Firefox drops an id that comes without data.
@@ -41,7 +47,8 @@ class EventStream {
  private:
   const ExchangePtr exchange_;
   const Time began_ = boot_now();
-  std::uint64_t missed_ = 0;  ///< not yet reported
+  std::uint64_t missed_ = 0;        ///< not yet reported
+  std::uint64_t early_losses_ = 0;  ///< of the subscription, since the last request of the replay
   bool has_ended_ = false;
 };
 

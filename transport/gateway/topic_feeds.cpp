@@ -29,8 +29,11 @@ void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
         problem({ErrorCode::overloaded, "the node cannot accept a subscription at the moment"}));
   auto found = feeds_.find(pattern);
   if (found == feeds_.end()) {
-    const auto begun = hub_.begin_subscribe(
-        pattern, [this, pattern](const TopicMessage& publication) { on_publication(pattern, publication); });
+    const auto begun =
+        hub_.begin_subscribe({.pattern = pattern,
+                              .on_publication = std::bind_front(&TopicFeeds::on_publication, this, pattern),
+                              .on_missed = std::bind_front(&TopicFeeds::on_missed, this, pattern),
+                              .is_gateway = true});
     if (!begun) return exchange->respond(problem(begun.error()));
     found = feeds_.emplace(pattern, Feed{*begun}).first;
   }
@@ -52,9 +55,11 @@ void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
 
 bool TopicFeeds::ask_position(bool for_all) {
   if (for_positions_ == 0) {
-    const auto begun = hub_.begin_subscribe("ph.position", [this](const TopicMessage& answer) {
+    const auto on_answer = [this](const TopicMessage& answer) {
       if (answer.topic.empty()) on_position(answer);
-    });
+    };
+    const auto begun =
+        hub_.begin_subscribe({.pattern = "ph.position", .on_publication = on_answer, .is_gateway = true});
     if (!begun) return false;
     for_positions_ = begun->id;
   }
@@ -74,24 +79,21 @@ void TopicFeeds::on_position(const TopicMessage& answer) {
   const bool is_for_all = asked_for_all_ != 0 && answered_ >= asked_for_all_;
   if (is_for_all) asked_for_all_ = 0;
   if (is_for_all || has_other_nodes)
-    for (const auto& [pattern, feed] : feeds_) write_ids(feed, feed.streams, has_other_nodes);
+    for (const auto& [pattern, feed] : feeds_) write_ids(feed.streams, has_other_nodes);
   for (const auto& [pattern, stream] : std::exchange(new_streams_, {}))
-    if (const auto feed = feeds_.find(pattern); feed != feeds_.end())
-      write_ids(feed->second, {&stream, 1}, false);
+    if (feeds_.contains(pattern)) write_ids({&stream, 1}, false);
   position_came_.notify_all();
 }
 
-void TopicFeeds::write_ids(const Feed& feed, std::span<const StreamPtr> streams, bool is_forced) {
-  const auto dropped = hub_.hooks().take_dropped(feed.subscription.id);
-  for (const auto& stream : dropped != 0 ? feed.streams : streams) {
-    stream->add_missed(dropped);
-    if (is_forced || dropped != 0 || stream->needs_id)
+void TopicFeeds::write_ids(std::span<const StreamPtr> streams, bool is_forced) {
+  for (const auto& stream : streams)
+    if (is_forced || stream->needs_id)
       stream->write_id(stream->reader.id_beside(position_).value_or(position_).str());
-  }
 }
 
 // -- events
 
+/// It ignores `missed` of the publication, which repeats what on_missed() has reported.
 void TopicFeeds::on_publication(const std::string& pattern, const TopicMessage& publication) {
   const auto data = json_.of_publication(publication);
   const LockGuard lock(mutex_);
@@ -101,12 +103,24 @@ void TopicFeeds::on_publication(const std::string& pattern, const TopicMessage& 
   const auto shared = EventStream::event(data, position_.str());
   for (const auto& stream : feed->second.streams) {
     if (!stream->reader.takes(publication)) continue;
-    stream->add_missed(publication.missed);
     const auto own_id = stream->reader.id_beside(position_);
-    if (!(own_id ? stream->write(EventStream::event(data, own_id->str())) : stream->write(shared)))
-      stream->add_missed(1);
+    if (own_id ? stream->write(EventStream::event(data, own_id->str())) : stream->write(shared)) continue;
+    stream->add_missed(1);
+    if (!stream->has_ended()) ++feed->second.dropped;
   }
   std::erase_if(feed->second.streams, std::mem_fn(&EventStream::has_ended));
+}
+
+void TopicFeeds::on_missed(const std::string& pattern, const Missed& loss) {
+  const LockGuard lock(mutex_);
+  if (const auto feed = feeds_.find(pattern); feed != feeds_.end())
+    for (const auto& stream : feed->second.streams) stream->add_loss(loss);
+}
+
+void TopicFeeds::count_drops(const std::string& pattern, Feed& feed) {
+  if (feed.dropped == 0) return;
+  hub_.node().ingress().report(
+      protocol::event::PublicationsDropped{LossPlace::stream, std::exchange(feed.dropped, 0), pattern});
 }
 
 void TopicFeeds::catch_up(const std::string& pattern, const StreamPtr& stream) {
@@ -115,6 +129,7 @@ void TopicFeeds::catch_up(const std::string& pattern, const StreamPtr& stream) {
       stream->exchange().unread() >= Exchange::kMostUnread / 2)
     return;
   stream->may_ask = false;
+  stream->forget_early_losses();
   const auto request = stream->reader.next_request(pattern, since_1970<std::chrono::milliseconds>());
   lock.unlock();
   hub_.call_raw("the publications", kReplayMessage, encode(request), std::chrono::seconds(5), false, nullptr)
@@ -134,6 +149,7 @@ void TopicFeeds::on_page(EventStream& stream, const Result<Bytes>& answer) {
   stream.reader.on_page(std::move(*page), [&](const TopicMessage& publication, const EventId& id) {
     events += EventStream::event(json_.of_publication(publication), id.str());
   });
+  stream.report_missed();
   if (!stream.write(events)) return stream.end();
   stream.needs_id = true;
   stream.may_ask = true;
@@ -144,7 +160,9 @@ void TopicFeeds::tick(bool with_heartbeats) {
   UniqueLock lock(mutex_);
   for (auto feed = feeds_.begin(); feed != feeds_.end();) {
     auto& streams = feed->second.streams;
+    count_drops(feed->first, feed->second);
     for (const auto& stream : streams) {
+      stream->report_missed();
       if (with_heartbeats && stream->write(":\n\n")) stream->needs_id = true;
       if (stream->reader.is_catching_up()) behind.emplace_back(feed->first, stream);
     }
@@ -176,7 +194,8 @@ void TopicFeeds::end_all(std::chrono::milliseconds patience) {
   if (!feeds_.empty() && patience.count() > 0 && ask_position(true))
     for (const auto asked = asked_; answered_ < asked;)
       if (position_came_.wait_until(lock, until) == std::cv_status::timeout) break;
-  for (const auto& [pattern, feed] : std::exchange(feeds_, {})) {
+  for (auto& [pattern, feed] : std::exchange(feeds_, {})) {
+    count_drops(pattern, feed);
     hub_.unsubscribe(feed.subscription.id);
     for (const auto& stream : feed.streams) stream->end();
   }

@@ -2,7 +2,8 @@
 // publication is converted once for all of them. A slow reader delays nobody. Any thread.
 //
 // The id of an event is the position of the hook thread in the publications of all nodes. Publications that
-// nobody here reads advance it too, through the positions that the loop sends behind them once a second.
+// nobody here reads advance it too, through the positions that the loop sends behind them once a second. The
+// report of a loss comes before any position that has passed the loss.
 #pragma once
 
 #include <chrono>
@@ -39,14 +40,17 @@ class TopicFeeds {
   struct Feed {
     Hub::Impl::Subscription subscription{};
     std::vector<StreamPtr> streams{};
+    std::uint64_t dropped = 0;  ///< for slow readers, and not yet counted by the node
   };
 
   /// False: the node has ended, or is overloaded.
   bool ask_position(bool for_all) PH_REQUIRES(mutex_);
   void on_position(const TopicMessage& answer);
-  /// To `streams` of this feed that need one, or with `is_forced` to each.
-  void write_ids(const Feed& feed, std::span<const StreamPtr> streams, bool is_forced) PH_REQUIRES(mutex_);
+  /// To the `streams` that need one, or with `is_forced` to each.
+  void write_ids(std::span<const StreamPtr> streams, bool is_forced) PH_REQUIRES(mutex_);
   void on_publication(const std::string& pattern, const TopicMessage& publication);
+  void on_missed(const std::string& pattern, const Missed& loss);
+  void count_drops(const std::string& pattern, Feed& feed) PH_REQUIRES(mutex_);
   /// Asks for the next page of its replay, if it is ready for that.
   void catch_up(const std::string& pattern, const StreamPtr& stream);
   void on_page(EventStream& stream, const Result<Bytes>& answer);

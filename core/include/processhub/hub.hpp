@@ -242,13 +242,23 @@ class PROCESSHUB_API Hub {
   }
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});
-  /// The handler runs on the hook thread, in order, for what is published from now on. If 100,000 wait there,
-  /// what comes is dropped and shows as `missed`. Errors: invalid (the pattern), overloaded, stopped.
+  /// The handler runs on the hook thread, in order, for what is published from now on. While 100,000
+  /// publications or 64 MiB wait for it, further ones are dropped. Errors: invalid (the pattern), overloaded,
+  /// stopped.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler);
   template <detail::RejectedTask<const TopicMessage&> F>
   void subscribe(std::string_view, F) {
     detail::reject_task<F, const TopicMessage&>();
+  }
+  /// `on_missed` gets each loss on the same thread, after the publications that came before the loss.
+  using MissedHandler = std::function<void(const Missed&)>;
+  Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler, MissedHandler on_missed);
+  template <class F, class G>
+  requires detail::RejectedTask<F, const TopicMessage&> || detail::RejectedTask<G, const Missed&>
+  void subscribe(std::string_view, F, G) {
+    detail::reject_task<F, const TopicMessage&>();
+    detail::reject_task<G, const Missed&>();
   }
   /// What is queued for it is not delivered any more; a call under way is not waited for.
   void unsubscribe(SubscriptionId subscription);
@@ -265,7 +275,7 @@ class PROCESSHUB_API Hub {
   void on_event(std::string_view, F) {
     detail::reject_task<F, NodeId, const Bytes&>();
   }
-  /// `priority` is 0 to kMaxPriority.
+  /// `priority` is 0 to kMaxPriority. Errors: invalid, overloaded (64 MiB of events wait), stopped.
   Result<void> dispatch(std::string name, Bytes body, Scope scope = Scope::local, int priority = 0);
 
   /// Holds back events below `level` (default: everything a user starts): they wait, or are refused with
@@ -280,8 +290,8 @@ class PROCESSHUB_API Hub {
   /// Its children go on with their state, as in a hot swap; what is sent to them meanwhile may fail
   /// `stopped`.
   Result<void> promote(std::string name, std::string endpoint);
-  /// Leaves the cluster: drains, says LEAVE, stops the workers. Returns when done, hub_shutdown hooks
-  /// included, or a few seconds after drain_timeout.
+  /// Leaves the cluster: drains, says LEAVE, stops the workers. Returns when done, and when the waiting
+  /// hooks, events and publications have been handled, or a few seconds after drain_timeout.
   Result<void> stop();
   /// Blocks until SIGTERM or SIGINT, whichever thread gets it, then stop(). Not beside a handler of the
   /// program's own for them: on another thread that one may get the signal instead.

@@ -38,6 +38,8 @@ Time not_after(Event& event) {
       event);
 }
 
+static_assert(EventBudget::kUrgent == kLockedLevel);
+
 const Error kNoQuorum{ErrorCode::partitioned, "this node has no quorum"};
 
 /// There may never be one again: only what has a time limit of its own waits for it, and no start does.
@@ -63,11 +65,15 @@ void Commands::end_joining() {
 
 void Commands::take(Event&& event) {
   PH_CHECK(is_command(event));
-  const auto* dispatch = get_if<event::DispatchEvent>(&event);
+  auto* dispatch = get_if<event::DispatchEvent>(&event);
   const int priority = dispatch != nullptr ? dispatch->priority : 0;
   if (quorum_.lost() && fails_without_quorum(event)) return refuse(event, kNoQuorum);
   if (queue_.discards(priority))
     return refuse(event, {ErrorCode::discarded, "the event queue is locked and discards new events"});
+  if (dispatch != nullptr && !dispatch->is_reserved) {
+    if (!budget_.reserve(*dispatch)) return refuse(event, EventBudget::refusal());
+    dispatch->is_reserved = true;
+  }
   auto* timeout = timeout_of(event);
   if (timeout != nullptr) *timeout = in_range(*timeout);
   const Time deadline = std::min(not_after(event), timeout == nullptr ? kNever : ctx_.now + *timeout);
@@ -79,8 +85,8 @@ void Commands::refuse(Event& event, const Error& error) {
   visit(
       [&]<class E>(E& e) {
         if constexpr (std::is_same_v<E, event::DispatchEvent>) {
-          ctx_.count_dead_letter(error.code);
-          ctx_.hook(hook::DeadLetter{{}, std::move(e.name), error.message});
+          release(e);
+          count_lost(std::move(e.name), error);
         } else if constexpr (request::IsRequest<E>) {
           ctx_.emit(effect::Complete<typename E::Answer>{e.token, error});
         }
@@ -96,18 +102,66 @@ void Commands::refuse_all(const Error& error) {
   for (auto& event : queue_.drain()) refuse(event, error);
 }
 
+/// The handlers do not wake the loop when they have room again, so it polls.
+void Commands::begin_slice(std::size_t events) {
+  events_left_ = events;
+  const bool is_paced = ctx_.identity.event_room && queue_.has_unlocked_event(kNever);
+  event_room_ = is_paced ? ctx_.identity.event_room() : SIZE_MAX;
+  if (is_paced) ctx_.housekeeping.defer();
+}
+
 std::optional<Event> Commands::next() {
-  auto next = queue_.pop();
-  for (; next && not_after(next->first) < ctx_.now; next = queue_.pop())
+  const auto pop = [this]() -> std::optional<std::pair<Event, Time>> {
+    const auto* first = queue_.peek(ready_kinds());
+    if (first == nullptr) return std::nullopt;
+    if (events_left_ == 0 && holds_alternative<event::DispatchEvent>(*first)) return std::nullopt;
+    return queue_.pop(ready_kinds());
+  };
+  auto next = pop();
+  for (; next && not_after(next->first) < ctx_.now; next = pop())
     refuse(next->first,
            {ErrorCode::timeout, "the request's deadline passed while it was queued; nothing was done"});
   if (!next) return std::nullopt;
+  if (const auto* event = get_if<event::DispatchEvent>(&next->first)) {
+    --events_left_;
+    event_room_ -= std::min(event_room_, EventBudget::size_of(*event));
+  }
   const auto waited = ctx_.now - next->second;
   ctx_.stats.queue_wait_max = std::max(ctx_.stats.queue_wait_max, waited);
   ctx_.meters.queue_wait.note(waited);
   if (auto* timeout = timeout_of(next->first))
     *timeout -= std::chrono::duration_cast<std::chrono::milliseconds>(waited);
   return std::move(next->first);
+}
+
+void Commands::release(event::DispatchEvent& event) {
+  if (std::exchange(event.is_reserved, false)) budget_.release(EventBudget::size_of(event));
+}
+
+void Commands::pass_to_handler(event::DispatchEvent& event) {
+  release(event);
+  ctx_.emit(
+      effect::UserEvent{std::move(event.name), event.from ? event.from : ctx_.self(), std::move(event.body)});
+}
+
+void Commands::count_lost(std::string name, const Error& why) {
+  ctx_.count_dead_letter(why.code);
+  ctx_.hook(hook::DeadLetter{{}, std::move(name), why.message});
+}
+
+void Commands::end_events(bool has_peers) {
+  const auto is_event = [](const Event& one) { return holds_alternative<event::DispatchEvent>(one); };
+  for (auto& one : queue_.take_if(is_event)) {
+    auto& event = get<event::DispatchEvent>(one);
+    if (event.priority < level()) {
+      refuse(one, {ErrorCode::stopped, "the hub stopped while its event queue was locked"});
+      continue;
+    }
+    if (event.scope == Scope::global && has_peers)
+      count_lost(event.name,
+                 {ErrorCode::stopped, "the hub stopped before the event was sent to the other nodes"});
+    pass_to_handler(event);
+  }
 }
 
 void Commands::on(event::LockQueue& e) {

@@ -1,5 +1,6 @@
 // Commands: what users ask of this node, and the locks over it. A command waits in the event queue while its
-// level is too high, and is refused where nobody would carry it out.
+// level is too high, and is refused where nobody would carry it out. The users' events leave the queue in
+// slices, and only as fast as their handlers take them. Loop thread.
 #pragma once
 
 #include <array>
@@ -8,6 +9,7 @@
 #include <string>
 
 #include "core/protocol/context.hpp"
+#include "core/protocol/hub/event_budget.hpp"
 #include "core/protocol/hub/event_queue.hpp"
 #include "core/protocol/hub/settlement.hpp"
 #include "core/protocol/quorum/quorum.hpp"
@@ -32,9 +34,20 @@ class Commands {
   /// Those that wait and could wait for ever.
   void refuse_without_quorum();
   void refuse_all(const Error& error);
+  /// Once in each turn, before next(). `events`: how many of them this turn may pass on.
+  void begin_slice(std::size_t events);
   /// The next one to carry out, with the time that is left of its limit.
   std::optional<Event> next();
-  bool has_ready() const { return queue_.has_ready(); }
+  bool has_ready() const { return queue_.peek(ready_kinds()) != nullptr; }
+
+  // -- the users' events
+  EventBudget& event_budget() { return budget_; }
+  void pass_to_handler(event::DispatchEvent& event);
+  /// Makes a dead letter of an event.
+  void count_lost(std::string name, const Error& why);
+  bool has_unlocked_event(Time came_until) const { return queue_.has_unlocked_event(came_until); }
+  /// The node has ended. Its handlers outlive it, so they get the events that no lock holds back.
+  void end_events(bool has_peers);
 
   void on(event::LockQueue& e);
   void on(event::UnlockQueue& e);
@@ -50,10 +63,18 @@ class Commands {
   void list(Report& report) const { queue_.list(ctx_.now, report); }
 
  private:
+  EventQueue::Kinds ready_kinds() const {
+    return event_room_ != 0 ? EventQueue::Kinds::all : EventQueue::Kinds::requests;
+  }
+  void release(event::DispatchEvent& event);
+
   Context& ctx_;
   const Quorum& quorum_;
   Settlement& settlement_;
   EventQueue queue_{};
+  EventBudget budget_{};
+  std::size_t events_left_ = 0;           ///< of this slice
+  std::size_t event_room_ = SIZE_MAX;     ///< bytes that the handlers still take in this turn
   std::array<std::uint64_t, 3> locks_{};  ///< tokens of the node's own, by holder; 0: none
 };
 

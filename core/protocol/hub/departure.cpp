@@ -84,7 +84,7 @@ bool Departure::nobody_stays() const {
 bool Departure::is_ready() {
   const bool passed_on = calls_.held() == 0 || membership_.up_peers().empty();  // or there is nobody for it
   const bool drained = (supervisor_.count() == 0 && !placement_.busy() && requests_.idle() && passed_on &&
-                        links_.clients().all_gone() && has_stored_sends()) ||
+                        links_.clients().all_gone() && has_stored_sends() && has_passed_events()) ||
                        mutated(Mutation::leaves_at_once);
   if (ctx_.now >= until_ && !rest_ends_) end_rest();
   if (!rest_ends_) return drained && said_farewell();
@@ -95,6 +95,12 @@ bool Departure::is_ready() {
 bool Departure::has_stored_sends() {
   if (!last_send_) last_send_ = calls_.sends().last();
   return calls_.sends().has_ended_up_to(*last_send_);
+}
+
+/// The same for events. Those that a lock holds back become dead letters, because nobody need release it.
+bool Departure::has_passed_events() {
+  if (last_event_ == kNever) last_event_ = ctx_.now;
+  return !commands_.has_unlocked_event(last_event_);
 }
 
 /// What could not be handed over in time ends before the node says that it leaves: then others start it.

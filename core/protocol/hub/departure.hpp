@@ -44,6 +44,7 @@ class Departure {
   bool nobody_stays() const;
   bool is_ready();
   bool has_stored_sends();
+  bool has_passed_events();
   bool said_farewell();
   void answer_farewells();
   void end_rest();
@@ -62,6 +63,7 @@ class Departure {
   Topics& topics_;
   Commands& commands_;
   std::optional<std::uint64_t> last_send_{};
+  Time last_event_{kNever};
   std::optional<Token> token_{};
   Time until_{kNever};
   bool rest_ends_ = false;        ///< drain_timeout has passed

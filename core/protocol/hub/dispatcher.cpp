@@ -80,13 +80,16 @@ void Dispatcher::on(event::DispatchEvent& e) {
     // for it may be long; in one flow, for their order; a flood of casts leaves room for short ones.
     const auto how = Sending::in_flow(0, Sending::kSpare);
     const UserNews news{e.name, e.body, static_cast<std::uint32_t>(e.priority)};
-    for (auto peer : hub_.membership.up_peers())
-      if (!hub_.links.send(peer, Lane::data, news, how) && hub_.links.has_session(peer))
+    for (auto peer : hub_.membership.up_peers()) {
+      if (hub_.links.send(peer, Lane::data, news, how)) continue;
+      hub_.own.commands.count_lost(e.name, {ErrorCode::overloaded, "it was not sent to " + peer.str()});
+      if (hub_.links.has_session(peer))
         hub_.ctx.log(LogPart::links, LogLevel::warn,
                      "the event '" + e.name + "' was not sent to " + peer.str() +
                          ": the send buffer for that node is full (link_ring_bytes)");
+    }
   }
-  hub_.ctx.emit(effect::UserEvent{std::move(e.name), e.from ? e.from : hub_.ctx.self(), std::move(e.body)});
+  hub_.own.commands.pass_to_handler(e);
 }
 
 void Dispatcher::on(event::LoadMeasured& e) {

@@ -6,25 +6,50 @@
 
 namespace processhub::protocol {
 
-std::optional<std::pair<Event, Time>> EventQueue::pop() {
-  for (auto& [priority, items] : waiting_) {
-    if (-priority < level()) return std::nullopt;
-    if (items.empty()) continue;
-    auto item = std::move(items.front());
-    items.pop_front();
-    return std::pair(std::move(item.event), item.since);
-  }
-  return std::nullopt;
+void EventQueue::push(int priority, Event event, Time now, Time deadline) {
+  const Line line{-priority, holds_alternative<event::DispatchEvent>(event)};
+  waiting_[line].push_back({std::move(event), now, deadline, ++last_number_});
+  earliest_ = std::min(earliest_, deadline);
 }
 
-bool EventQueue::has_ready() const {
-  return std::any_of(waiting_.begin(), waiting_.end(),
-                     [&](const auto& w) { return !w.second.empty() && -w.first >= level(); });
+std::optional<EventQueue::Line> EventQueue::next_line(Kinds kinds) const {
+  std::optional<Line> next;
+  std::uint64_t first = UINT64_MAX;
+  const auto last_rank = -level();
+  for (const auto& [line, items] : waiting_) {
+    if (line.rank > (next ? next->rank : last_rank)) break;
+    if (items.empty() || (line.of_events && kinds == Kinds::requests) || items.front().number > first)
+      continue;
+    next = line;
+    first = items.front().number;
+  }
+  return next;
+}
+
+std::optional<std::pair<Event, Time>> EventQueue::pop(Kinds kinds) {
+  const auto line = next_line(kinds);
+  if (!line) return std::nullopt;
+  auto& items = waiting_.at(*line);
+  auto item = std::move(items.front());
+  items.pop_front();
+  return std::pair(std::move(item.event), item.since);
+}
+
+const Event* EventQueue::peek(Kinds kinds) const {
+  const auto line = next_line(kinds);
+  return line ? &waiting_.at(*line).front().event : nullptr;
+}
+
+bool EventQueue::has_unlocked_event(Time came_until) const {
+  return std::ranges::any_of(waiting_, [&, last_rank = -level()](const auto& one) {
+    const auto& [line, items] = one;
+    return line.of_events && line.rank <= last_rank && !items.empty() && items.front().since <= came_until;
+  });
 }
 
 std::size_t EventQueue::size() const {
   std::size_t n = 0;
-  for (const auto& [priority, items] : waiting_)
+  for (const auto& [line, items] : waiting_)
     if (!items.empty()) n += items.size();
   return n;
 }
@@ -33,7 +58,7 @@ std::vector<Event> EventQueue::take_overdue(Time now) {
   std::vector<Event> out;
   if (now < earliest_) return out;
   earliest_ = kNever;
-  for (auto& [priority, items] : waiting_) {
+  for (auto& [line, items] : waiting_) {
     std::erase_if(items, [&](Item& item) {
       if (now < item.deadline) {
         earliest_ = std::min(earliest_, item.deadline);
@@ -48,7 +73,7 @@ std::vector<Event> EventQueue::take_overdue(Time now) {
 
 std::vector<Event> EventQueue::take_if(const std::function<bool(const Event&)>& wanted) {
   std::vector<Event> out;
-  for (auto& [priority, items] : waiting_) {
+  for (auto& [line, items] : waiting_) {
     std::erase_if(items, [&](Item& item) {
       if (!wanted(item.event)) return false;
       out.push_back(std::move(item.event));
@@ -60,7 +85,7 @@ std::vector<Event> EventQueue::take_if(const std::function<bool(const Event&)>& 
 
 std::vector<Event> EventQueue::drain() {
   std::vector<Event> out;
-  for (auto& [priority, items] : waiting_)
+  for (auto& [line, items] : waiting_)
     for (auto& item : items) out.push_back(std::move(item.event));
   waiting_.clear();
   earliest_ = kNever;
@@ -117,8 +142,13 @@ void EventQueue::list(Time now, Report& report) const {
     report.locks.push_back({kHolders.at(static_cast<std::size_t>(held.holder)), held.reason, held.level,
                             held.discard, now - held.since, token});
   }
-  for (const auto& [priority, items] : waiting_) {
-    if (!items.empty()) report.waiting.push_back({-priority, items.size(), now - items.front().since});
+  for (const auto& [line, items] : waiting_) {
+    if (items.empty()) continue;
+    if (report.waiting.empty() || report.waiting.back().priority != -line.rank)
+      report.waiting.push_back({-line.rank, 0, {}});
+    auto& row = report.waiting.back();
+    row.count += items.size();
+    row.oldest = std::max(row.oldest, now - items.front().since);
   }
 }
 

@@ -1,9 +1,9 @@
 // EventQueue: user commands by priority, and the lock over them. The level is 0, or the highest of all lock
 // holders'; an event below the level waits in order until the level falls. Everything that keeps the cluster
-// going never enters here.
+// going never enters here. The users' events may also wait for their handlers; then requests pass them.
 #pragma once
 
-#include <algorithm>
+#include <compare>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -25,14 +25,17 @@ class EventQueue {
  public:
   enum class Holder : std::uint8_t { joining, quorum, redistribution, user };
 
+  /// The commands that a function considers.
+  enum class Kinds : std::uint8_t { all, requests };
+
   /// `deadline`: it is of no use later.
-  void push(int priority, Event event, Time now, Time deadline = kNever) {
-    waiting_[-priority].push_back({std::move(event), now, deadline});
-    earliest_ = std::min(earliest_, deadline);
-  }
-  /// The next event at or above the level, with the time it came.
-  std::optional<std::pair<Event, Time>> pop();
-  bool has_ready() const;
+  void push(int priority, Event event, Time now, Time deadline = kNever);
+  /// The next command at or above the level, with the time it came.
+  std::optional<std::pair<Event, Time>> pop(Kinds kinds = Kinds::all);
+  /// What pop() would return. Null: nothing.
+  const Event* peek(Kinds kinds = Kinds::all) const;
+  /// Whether a user's event that came up to that time is at or above the level.
+  bool has_unlocked_event(Time came_until) const;
   std::size_t size() const;
   /// Takes out what waited beyond its deadline.
   std::vector<Event> take_overdue(Time now);
@@ -63,6 +66,12 @@ class EventQueue {
     Event event{};
     Time since{};
     Time deadline{kNever};
+    std::uint64_t number = 0;  ///< of its arrival
+  };
+  struct Line {
+    int rank = 0;  ///< the negative priority, so the most urgent line is the first
+    bool of_events = false;
+    friend auto operator<=>(const Line&, const Line&) = default;
   };
   struct Held {
     /// Somebody may have forgotten it.
@@ -73,7 +82,10 @@ class EventQueue {
     Time since{};
     bool discard = false;
   };
-  std::map<int, std::deque<Item>> waiting_{};  ///< by negative priority: the most urgent first
+  std::optional<Line> next_line(Kinds kinds) const;
+
+  std::map<Line, std::deque<Item>> waiting_{};
+  std::uint64_t last_number_ = 0;
   Time earliest_{kNever};  ///< no deadline is before it; one that is gone already may have set it
   std::map<std::uint64_t, Held> holders_{};
   std::uint64_t last_token_ = 0;

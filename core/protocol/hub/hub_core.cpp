@@ -133,6 +133,7 @@ bool HubCore::keep_house(std::size_t slice) {
   hub_.quarantine.apply();
   if (hub_.ctx.now >= next_deadline()) tick(hub_);
   hub_.placement.look();
+  hub_.own.commands.begin_slice(slice);
   while (auto next = hub_.own.commands.next()) wired_->dispatcher.handle_now(*next);
   bool more = hub_.registry.retell();
   more = hub_.requests.work(slice) || more;
@@ -196,6 +197,7 @@ std::optional<RegistryUpdate> HubCore::take_registry_update(bool is_last) {
 }
 
 DirectCalls& HubCore::direct_calls() { return hub_.calls.open_calls().direct(); }
+EventBudget* HubCore::event_budget() { return &hub_.own.commands.event_budget(); }
 Time HubCore::direct_deadline() const { return hub_.calls.open_calls().direct_deadline(); }
 std::vector<CallAnswer> HubCore::abandon_calls() { return hub_.calls.open_calls().abandon_all(); }
 
@@ -210,6 +212,16 @@ void HubCore::end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& f
   hub_.ctx.fx = &fx;
   if (const CallToken token(call.token); call.origin == self() && token.is_direct())
     hub_.calls.open_calls().complete(token, std::move(result));
+}
+
+void HubCore::step_at_end(Event&& event, Effects& fx) {
+  hub_.ctx.fx = &fx;
+  wired_->dispatcher.handle(std::move(event));
+}
+
+void HubCore::end_events(Effects& fx) {
+  hub_.ctx.fx = &fx;
+  hub_.own.commands.end_events(!hub_.membership.up_peers().empty());
 }
 
 HubStats HubCore::stats() const { return hub_.ctx.stats; }

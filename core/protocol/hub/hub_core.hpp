@@ -30,6 +30,7 @@
 namespace processhub::protocol {
 
 class DirectCalls;
+class EventBudget;
 class TapSink;
 struct Meters;
 struct Parts;
@@ -60,6 +61,8 @@ class Core {
 
   /// Any thread may use it.
   virtual DirectCalls& direct_calls() = 0;
+  /// Any thread may use it. Null: events have no limit.
+  virtual EventBudget* event_budget() { return nullptr; }
   /// The part of next_deadline() that other threads lower.
   virtual Time direct_deadline() const = 0;
   /// For a node that shuts down, instead of run(): ends the calls that have timed out. Returns the next
@@ -68,6 +71,11 @@ class Core {
   /// For a node that shuts down, instead of step(): ends a direct call that the loop has adopted. It ignores
   /// any other call.
   virtual void end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& fx) = 0;
+  /// For a node that shuts down, instead of step(): an event or publication that it has accepted, or a count
+  /// of losses.
+  virtual void step_at_end(Event&& /*event*/, Effects& /*fx*/) {}
+  /// At the node's end: passes the waiting events to their handlers, or makes dead letters of them.
+  virtual void end_events(Effects& /*fx*/) {}
   /// At the node's end: who in this process still waits for an answer.
   virtual std::vector<CallAnswer> abandon_calls() = 0;
 };
@@ -91,9 +99,12 @@ class HubCore final : public Core {
   const Meters& meters() override;
   void set_tap(TapSink* tap) override;
   DirectCalls& direct_calls() override;
+  EventBudget* event_budget() override;
   Time direct_deadline() const override;
   Time expire_calls(Time now, Effects& fx) override;
   void end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& fx) override;
+  void step_at_end(Event&& event, Effects& fx) override;
+  void end_events(Effects& fx) override;
   std::vector<CallAnswer> abandon_calls() override;
 
   bool run(Time now, Effects& fx) { return run(now, fx, kSlice); }

@@ -1,6 +1,5 @@
 #include "core/runtime/calls/dead_letters.hpp"
 
-#include <chrono>
 #include <utility>
 
 #include "core/base/text/strings.hpp"
@@ -8,8 +7,6 @@
 namespace processhub::runtime {
 
 namespace {
-constexpr Duration kSecond = std::chrono::seconds(1);
-
 hook::DeadLetter take(hook::DeadLetter& from) {
   auto letter = std::move(from);
   from = {};
@@ -28,7 +25,7 @@ std::optional<hook::DeadLetter> DeadLetters::note(Time now, std::string_view id,
     last->why = why;
     ++last->count;
   }
-  if (now - second_ >= kSecond) {
+  if (now - second_ >= kInterval) {
     second_ = now;
     told_ = 0;
   }
@@ -38,12 +35,12 @@ std::optional<hook::DeadLetter> DeadLetters::note(Time now, std::string_view id,
 }
 
 std::optional<hook::DeadLetter> DeadLetters::due(Time now) {
-  if (untold_.count == 0 || now - second_ < kSecond) return std::nullopt;
+  if (untold_.count == 0 || now - second_ < kInterval) return std::nullopt;
   return take(untold_);
 }
 
 std::optional<std::string> DeadLetters::line(Time now) {
-  if (unlogged_.count == 0 || now - logged_ < kSecond) return std::nullopt;
+  if (unlogged_.count == 0 || now - logged_ < kInterval) return std::nullopt;
   logged_ = now;
   const auto last = take(unlogged_);
   const auto many =

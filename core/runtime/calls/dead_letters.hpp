@@ -2,6 +2,7 @@
 // flood with their number, so that whoever looks on is not flooded too. Not thread-safe; the owner locks.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@ namespace processhub::runtime {
 class DeadLetters {
  public:
   static constexpr std::uint32_t kHooksPerSecond = 100;
+  static constexpr Duration kInterval = std::chrono::seconds(1);
   DeadLetters();
 
   /// What a hook is to be told now, if anything; `count` includes those that were not told before.

@@ -17,7 +17,6 @@ thread_local bool this_is_a_hook_thread = false;
 
 HookRunner::HookRunner(std::function<void(std::string)> report, Duration deadline)
     : report_(std::move(report)),
-      queue_(report_),
       thread_([this] { work(); }),
       alterer_({std::string(kAlterHook)}, deadline,
                [this](const std::string& id, const std::string& what) { threw(id, what); }),
@@ -29,7 +28,12 @@ HookRunner::~HookRunner() { stop(); }
 void HookRunner::emit(HookEvent event) {
   if (const auto* dead = std::get_if<hook::DeadLetter>(&event))
     return dead_letter(dead->id, dead->message, dead->why);
-  if (hooks_.wanted(event.index())) queue_.push(std::move(event));
+  if (hooks_.wanted(event.index())) push_hook(std::move(event));
+}
+
+void HookRunner::push_hook(HookQueue::Item item) {
+  if (!queue_.push_hook(std::move(item)) && dropped_++ == 0)
+    report_("hook events are dropped: 100,000 of them wait for slow hooks");
 }
 
 void HookRunner::dead_letter(std::string_view id, std::string_view message, std::string_view why) {
@@ -54,7 +58,7 @@ void HookRunner::pass_on(std::optional<hook::DeadLetter> told, const std::option
   if (line) report_(*line);
   if (!told) return;
   HookEvent event(std::move(*told));
-  if (hooks_.wanted(event.index())) queue_.push(std::move(event));
+  if (hooks_.wanted(event.index())) push_hook(std::move(event));
 }
 
 void HookRunner::alter(std::vector<ChildSpec> specs, SpecAlterer::Done done) {
@@ -81,13 +85,7 @@ void HookRunner::on_event(std::string name, Hub::EventHandler handler) {
 }
 
 void HookRunner::user_event(std::string name, NodeId from, Bytes body) {
-  queue_.push(HookQueue::UserEvent{std::move(name), from, std::move(body)});
-}
-
-void HookRunner::published(SubscriptionId id, std::shared_ptr<const TopicMessage> message) {
-  topics_.pass(id, [&](std::uint64_t dropped) {
-    return queue_.push(HookQueue::Published{id, dropped, std::move(message)});
-  });
+  queue_.push_event({std::move(name), from, std::move(body)});
 }
 
 void HookRunner::report_slow(Time now) {
@@ -99,23 +97,51 @@ void HookRunner::report_slow(Time now) {
   report_("hook '" + *id + "' has been running for more than a second; other hooks wait for it");
 }
 
-void HookRunner::stop() {
+void HookRunner::drain(Time until) {
+  constexpr Duration kForReports = std::chrono::seconds(1);
+  if (queue_.await_handled(until)) return;
+  discard_backlog();
+  if (!queue_.await_handled(boot_now() + kForReports))
+    report_("a hook or handler was not done within drain_timeout; the hub stops without waiting for it");
+}
+
+void HookRunner::discard_backlog() {
+  const auto [events, publications] = queue_.discard();
+  if (events.empty() && publications == 0) return;
+  discarded_events_ += events.size();
+  report_(std::to_string(events.size()) + " events and " + std::to_string(publications) +
+          " publications were discarded: the hub stops, and their handlers are too slow");
+  for (const auto& name : events) dead_letter({}, name, "the hub stopped before the event was handled");
+  tell_dead_letters(boot_now() + DeadLetters::kInterval);
+}
+
+void HookRunner::stop(Duration patience) {
+  if (!thread_.joinable()) return;
+  discard_at_ = boot_now() + patience;
   alterer_.stop();
   starter_.stop();
+  tell_dead_letters(boot_now() + DeadLetters::kInterval);
   queue_.stop();
-  if (thread_.joinable()) thread_.join();
+  thread_.join();
 }
 
 bool HookRunner::on_hook_thread() { return this_is_a_hook_thread; }
 
-HookRunner::Counters HookRunner::counters() const { return {threw_.load(), slow_.load(), queue_.dropped()}; }
+HookRunner::Counters HookRunner::counters() const {
+  return {threw_.load(), slow_.load(), dropped_.load(), discarded_events_.load()};
+}
 
 void HookRunner::work() {
   name_this_thread("ph-hooks");
   watch_for_exit();
   this_is_a_hook_thread = true;
-  queue_.work(
-      [this](const HookQueue::Item& item) { std::visit([&](const auto& event) { run(event); }, item); });
+  queue_.work([this](const HookQueue::Item& item) {
+    std::visit([&](const auto& event) { run(event); }, item);
+    if (const auto due = discard_at_.load(); due != kNever && boot_now() >= due) {
+      discard_at_ = kNever;
+      discard_backlog();
+    }
+  });
 }
 
 void HookRunner::run(const HookEvent& event) {
@@ -142,13 +168,20 @@ void HookRunner::run(const HookQueue::UserEvent& event) {
 }
 
 void HookRunner::run(const HookQueue::Published& published) {
-  const auto handler = topics_.find(published.id);
-  if (!handler) return;
-  const auto call = [&](const TopicMessage& m) { guarded("topic " + m.topic, [&] { (*handler)(m); }); };
-  if (published.dropped == 0) return call(*published.message);
+  const auto subscriber = queue_.subscriber(published.id);
+  if (!subscriber) return;
+  const auto call = [&](const TopicMessage& m) {
+    guarded("topic " + m.topic, [&] { subscriber->on_publication(m); });
+  };
+  if (published.repeats == 0) return call(*published.message);
   auto with_gap = *published.message;
-  with_gap.missed += published.dropped;
+  with_gap.missed += published.repeats;
   call(with_gap);
+}
+
+void HookRunner::run(const HookQueue::Report& report) {
+  if (const auto subscriber = queue_.subscriber(report.id))
+    guarded("on_missed " + subscriber->pattern, [&] { subscriber->on_missed(report.missed); });
 }
 
 void HookRunner::guarded(const std::string& id, const std::function<void()>& handler) {

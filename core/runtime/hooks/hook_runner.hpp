@@ -1,6 +1,6 @@
-// Runs hook handlers and handlers of users' events, in order, on one thread of its own. Any thread registers
-// and emits. A handler that throws, or takes longer than a second, is reported by its id and counted; the
-// others run all the same.
+// HookRunner: runs the handlers of hooks, events and topics, one at a time, on a thread of its own. Any
+// thread registers and emits. A handler that throws, or takes longer than a second, is reported by its id and
+// counted; the others run all the same.
 #pragma once
 
 #include <atomic>
@@ -21,7 +21,6 @@
 #include "core/runtime/hooks/hook_queue.hpp"
 #include "core/runtime/hooks/hook_table.hpp"
 #include "core/runtime/hooks/spec_alterer.hpp"
-#include "core/runtime/hooks/topic_handlers.hpp"
 #include "processhub/hooks.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/result.hpp"
@@ -92,23 +91,30 @@ class HookRunner {
 
   void on_event(std::string name, Hub::EventHandler handler);
   void user_event(std::string name, NodeId from, Bytes body);
+  /// How many more bytes of events the loop may pass to user_event().
+  std::size_t event_room() const { return queue_.event_room(); }
 
-  // -- handlers of topics, in the same order as hooks and events
-  SubscriptionId subscribe(std::string pattern, TopicHandlers::Handler handler) {
-    return topics_.add(std::move(pattern), std::move(handler));
+  // -- topics
+  SubscriptionId subscribe(TopicSubscriber subscriber) { return queue_.subscribe(std::move(subscriber)); }
+  void unsubscribe(SubscriptionId id) { queue_.unsubscribe(id); }
+  std::vector<std::pair<SubscriptionId, std::string>> subscriptions() const { return queue_.subscriptions(); }
+  void published(SubscriptionId id, std::shared_ptr<const TopicMessage> message) {
+    queue_.push_publication(id, std::move(message));
   }
-  void unsubscribe(SubscriptionId id) { topics_.remove(id); }
-  std::vector<std::pair<SubscriptionId, std::string>> subscriptions() const { return topics_.list(); }
-  std::uint64_t take_dropped(SubscriptionId id) { return topics_.take_dropped(id); }
-  void published(SubscriptionId id, std::shared_ptr<const TopicMessage> message);
+  /// A loss on a link. The loop has counted it, and repeats it in `missed` of the next publication.
+  void missed(SubscriptionId id, const Missed& loss) { queue_.push_loss(id, loss); }
+  /// The publications that were dropped here since the last call.
+  std::vector<TopicHandlers::Dropped> take_dropped() { return queue_.take_dropped(); }
 
   /// Reports a handler that has been running for more than a second, and ends starts whose child_data
   /// handlers are over their deadline; called now and then by the loop.
   void report_slow(Time now);
-  /// Waits until the handlers of hub_shutdown have run, no later than `until`.
-  void await_shutdown(Time until) { queue_.await_shutdown(until); }
-  /// Runs what is queued, then ends the thread. Not from a handler.
-  void stop();
+  /// Waits until all that is queued now has been handled. At `until` it discards the remaining events and
+  /// publications, and waits a little longer for the hooks and the reports.
+  void drain(Time until);
+  /// Runs what is queued, then ends the thread. Events and publications that have not begun after `patience`
+  /// are discarded. Not from a handler.
+  void stop(Duration patience = std::chrono::minutes(1));
   /// True on the thread of any HookRunner.
   static bool on_hook_thread();
   /// Includes the threads of the hooks that alter a spec.
@@ -120,7 +126,8 @@ class HookRunner {
   struct Counters {
     std::uint64_t threw = 0;
     std::uint64_t slow = 0;
-    std::uint64_t dropped = 0;  ///< events refused because 100,000 waited
+    std::uint64_t dropped = 0;  ///< hook events, because too many waited
+    std::uint64_t discarded_events = 0;
   };
   Counters counters() const;
 
@@ -129,8 +136,10 @@ class HookRunner {
   void emit_typed(E event) {
     const bool running = std::is_same_v<E, hook::ChildRunning>;
     if (!hooks_.wanted(running ? HookTable::kRunning : HookTable::kArrived)) return;
-    queue_.push(HookQueue::Typed{E::name, std::make_shared<const E>(std::move(event))});
+    push_hook(HookQueue::Typed{E::name, std::make_shared<const E>(std::move(event))});
   }
+  void push_hook(HookQueue::Item item);
+  void discard_backlog();
   void tell_dead_letters(Time now);
   void pass_on(std::optional<hook::DeadLetter> told, const std::optional<std::string>& line);
   void work();
@@ -138,6 +147,7 @@ class HookRunner {
   void run(const HookQueue::Typed& event);
   void run(const HookQueue::UserEvent& event);
   void run(const HookQueue::Published& published);
+  void run(const HookQueue::Report& report);
   void guarded(const std::string& id, const std::function<void()>& handler);
   void threw(const std::string& id, const std::string& what);
 
@@ -146,13 +156,15 @@ class HookRunner {
   Mutex user_mutex_{};
   std::map<std::string, Hub::EventHandler, std::less<>> user_handlers_
       PH_GUARDED_BY(user_mutex_){};  // by event name
-  TopicHandlers topics_{};
-  HookQueue queue_;
+  HookQueue queue_{};
   Mutex dead_mutex_{};
   DeadLetters dead_letters_ PH_GUARDED_BY(dead_mutex_){};
   HandlerWatch watch_{};
   std::atomic<std::uint64_t> threw_{0};
   std::atomic<std::uint64_t> slow_{0};
+  std::atomic<std::uint64_t> dropped_{0};
+  std::atomic<std::uint64_t> discarded_events_{0};
+  std::atomic<Time> discard_at_{kNever};
   std::thread thread_;
   SpecAlterer alterer_;
   SpecAlterer starter_;

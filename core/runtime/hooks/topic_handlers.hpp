@@ -1,58 +1,71 @@
-// TopicHandlers: the functions of this process that are subscribed to topics, and how much each of them
-// missed. Any thread.
+// TopicHandlers: the functions of this process that are subscribed to topics, and the publications that each
+// of them has lost. HookQueue owns it, and locks.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "core/base/mutex.hpp"
+#include "core/api/losses.hpp"
+#include "core/protocol/event.hpp"
+#include "core/runtime/hooks/fair_queues.hpp"
 #include "processhub/hub.hpp"
 
 namespace processhub::runtime {
 
+struct TopicSubscriber {
+  std::string pattern{};
+  Hub::TopicHandler on_publication{};
+  Hub::MissedHandler on_missed{};  ///< empty: it wants no reports
+  /// The gateway's subscriptions share one queue, because its event ids rely on the order among them.
+  bool is_gateway = false;
+};
+
 class TopicHandlers {
  public:
-  using Handler = std::function<void(const TopicMessage&)>;
+  using SubscriberPtr = std::shared_ptr<const TopicSubscriber>;
+  using Dropped = protocol::event::PublicationsDropped;
+  struct Report {
+    SubscriptionId id = 0;
+    Missed missed{};
+  };
+  /// The queues of the program's subscriptions have the keys above it.
+  static constexpr QueueKey kGatewayQueue = 2;
 
-  SubscriptionId add(std::string pattern, Handler handler);
-  void remove(SubscriptionId id);
+  SubscriptionId add(TopicSubscriber subscriber);
+  // Null or none: the subscription has ended.
+  SubscriberPtr remove(SubscriptionId id);
+  SubscriberPtr find(SubscriptionId id) const;
+  std::optional<QueueKey> queue_of(SubscriptionId id) const;
   std::vector<std::pair<SubscriptionId, std::string>> list() const;
-  /// Nothing: it has been removed.
-  std::shared_ptr<const Handler> find(SubscriptionId id) const;
 
-  /// `enqueue(dropped)` is called under the lock, so that messages keep their order; false: no room.
-  /// `dropped`: how many found none since the last one that did.
-  template <class Enqueue>
-  void pass(SubscriptionId id, Enqueue enqueue) {
-    const LockGuard lock(mutex_);
-    const auto found = subscriptions_.find(id);
-    if (found == subscriptions_.end()) return;
-    auto& dropped = found->second.dropped;
-    dropped = enqueue(dropped) ? 0 : dropped + 1;
-  }
-
-  /// How many have found no room since the last one that did. The next message no longer reports them.
-  std::uint64_t take_dropped(SubscriptionId id) {
-    const LockGuard lock(mutex_);
-    const auto found = subscriptions_.find(id);
-    return found != subscriptions_.end() ? std::exchange(found->second.dropped, 0) : 0;
-  }
+  /// `repeats`: what take_repeat() has returned for it. False: it counts as no loss.
+  bool drop(SubscriptionId id, const TopicMessage& publication, std::uint64_t repeats = 0);
+  /// Only for `on_missed`: whoever has found the loss counts it, and repeats it in the next publication.
+  void add_report(SubscriptionId id, const Missed& loss);
+  /// The dropped publications that this one has to add to its `missed`.
+  std::uint64_t take_repeat(SubscriptionId id, const TopicMessage& next);
+  /// Of all subscriptions that use this queue.
+  std::vector<Report> take_reports(QueueKey queue);
+  /// For the operator: the sum of each subscription since the last call.
+  std::vector<Dropped> take_dropped();
 
  private:
   struct Subscription {
-    std::string pattern{};
-    std::shared_ptr<const Handler> handler{};
-    std::uint64_t dropped = 0;  ///< since the last one that found room
+    SubscriberPtr subscriber{};
+    QueueKey queue = 0;
+    Losses losses{};
   };
 
-  mutable Mutex mutex_{};
-  std::map<SubscriptionId, Subscription> subscriptions_ PH_GUARDED_BY(mutex_){};
-  SubscriptionId last_ PH_GUARDED_BY(mutex_) = 0;
+  std::map<SubscriptionId, Subscription> subscriptions_{};
+  std::set<std::pair<QueueKey, SubscriptionId>> with_reports_{};
+  std::map<SubscriptionId, Dropped> dropped_{};
+  SubscriptionId last_ = 0;
 };
 
 }  // namespace processhub::runtime

@@ -41,16 +41,26 @@ void HubLoop::run(std::shared_ptr<LoopTenure> interrupted) {
 
 void HubLoop::keep_house() {
   world_.proxy.note_loop_priority();
+  if (loop_.now() >= drops_due_) count_drops();
   world_.cluster.publish(loop_.stats(), loop_.meters());
   refused_links_.check(loop_.now(), world_.node.transport, world_.log);
   world_.hooks.report_slow(loop_.now());
   world_.tap.expire(loop_.now());
 }
 
+/// At intervals, because a flood drops publications in every turn.
+void HubLoop::count_drops() {
+  constexpr Duration kInterval = std::chrono::milliseconds(100);
+  drops_due_ = loop_.now() + kInterval;
+  for (auto& dropped : world_.hooks.take_dropped()) loop_.count(std::move(dropped));
+}
+
 void HubLoop::shut_down() {
   const auto how = stop_how_.load();
   loop_.shut_down(how, how == StopWorkers::with_state ? world_.registry.list() : std::vector<ChildInfo>());
   while (!loop_.has_ended()) loop_.turn(loop_.prepare_to_sleep());
+  count_drops();
+  world_.cluster.publish(loop_.stats(), loop_.meters());
   world_.cluster.end(loop_.why_terminated());
   if (loop_.is_terminated()) world_.on_terminated();
 }
@@ -87,8 +97,8 @@ void HubLoop::notify(protocol::Effect&& effect) {
     world_.hooks.user_event(std::move(user->name), user->from, std::move(user->body));
   } else if (auto* topic = get_if<protocol::effect::TopicDelivery>(&effect)) {
     world_.hooks.published(topic->subscription, std::move(topic->message));
-  } else if (holds_alternative<protocol::effect::TopicLoss>(effect)) {
-    return;  // no subscription of a program asks for reports yet
+  } else if (const auto* loss = get_if<protocol::effect::TopicLoss>(&effect)) {
+    world_.hooks.missed(loss->subscription, loss->missed);
   } else {
     auto& query = get<protocol::effect::AdminQuery>(effect);
     if (query.verb == "inspect") query.connections = world_.node.transport.connections();

@@ -56,6 +56,7 @@ class HubLoop final : private LoopOutput {
  private:
   void run(std::shared_ptr<LoopTenure> interrupted);
   void keep_house();
+  void count_drops();
   void shut_down();
   void publish_registry(protocol::Core& core);
 
@@ -69,6 +70,7 @@ class HubLoop final : private LoopOutput {
   LoadMeter meter_{};
   RefusedLinks refused_links_{};
   protocol::RunningNews running_{};  ///< for child_running hooks, while there are any
+  Time drops_due_{};
   std::atomic<StopWorkers> stop_how_{StopWorkers::at_once};
   std::atomic<bool> stops_{false};
   LoopThread thread_{[this](auto interrupted) { run(std::move(interrupted)); }};

@@ -36,6 +36,34 @@ TEST_CASE("event streams: a reader gets the reliable publications after its id, 
   CHECK(Exchange(port.number, "GET /v1/topics/news", {"Last-Event-ID: 17"}).next("missed") == "1");
 }
 
+TEST_CASE("event streams: a loss on the hook thread is reported once, and without a later publication") {
+  const Promise<void> reached;
+  const Promise<void> opened;
+  Port port;
+  port.hub->on_event("hold", [&](NodeId, const Bytes&) {
+    reached.complete({});
+    REQUIRE(opened.future().get());
+  });
+  Exchange stream(port.number, "GET /v1/topics/news");
+  REQUIRE(stream.next("position"));
+  REQUIRE(port.hub->dispatch("hold", {}));
+  REQUIRE(reached.future().get());
+  // The gateway's subscriptions share one queue, so those of another stream fill it.
+  const Exchange stalled(port.number, "GET /v1/topics/bulk");
+  REQUIRE(port.reaches("processhub_gateway_streams", 2));
+  for (int i = 0; i < 64; ++i) REQUIRE(port.hub->publish_raw("bulk", "text", Bytes(kMaxTopicBody, 'x')));
+  for (int i = 0; i < 3; ++i) REQUIRE(port.hub->publish_raw("news", "numbers", encode(std::vector{1})));
+  const auto lost = [&] {
+    return port.hub->metrics().value("processhub_topic_missed_total", {{"where", "stream"}});
+  };
+  REQUIRE(eventually([&] { return lost() == 3; }));
+  opened.complete({});
+  CHECK(stream.next("missed") == "3");
+  CHECK(eventually([&] { return lost() > 3; }));  // of the stalled reader
+  REQUIRE(port.hub->publish_raw("news", "numbers", encode(std::vector{2})));
+  CHECK(total_in(stream.next("")) == 2);  // a second report would come first
+}
+
 TEST_CASE("event ids: each reads back as it was, and a damaged one is refused or is another id") {
   for (std::uint64_t seed = 1; seed <= 2'000; ++seed) {
     CAPTURE(seed);

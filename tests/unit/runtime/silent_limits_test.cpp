@@ -33,14 +33,19 @@ void too_silent_client() {
   CHECK(node.still_knows(node.clients[2]));
 }
 
-void too_many_events() {
-  std::string reported;
-  const std::function<void(std::string)> report = [&](const std::string& text) { reported += text; };
-  runtime::HookQueue queue(report);
+void too_many_hook_events() {
+  runtime::HookQueue queue;
   int taken = 0;
-  for (int i = 0; i < 100'010; ++i) taken += queue.push(runtime::HookQueue::UserEvent{}) ? 1 : 0;
+  for (int i = 0; i < 100'010; ++i) taken += queue.push_hook(runtime::HookQueue::Typed{}) ? 1 : 0;
   CHECK(taken == 100'000);
-  CHECK(has(reported, "dropped: 100,000"));
+}
+
+void too_many_publications() {
+  runtime::HookQueue queue;
+  const auto id = queue.subscribe({"a", [](const TopicMessage&) {}});
+  const auto publication = std::make_shared<TopicMessage>(TopicMessage{.topic = "a"});
+  for (int i = 0; i < 100'010; ++i) queue.push_publication(id, publication);
+  CHECK(queue.take_dropped().at(0).count == 10);
 }
 
 /// What the log writes to a pipe that nobody reads while `say` runs, at least up to `last`.
@@ -104,7 +109,8 @@ TEST_CASE("limits: what cannot be refused is let go as the page says") {
       {"open files", tried_in("faults/bad_input_wire_test.cpp", "a node that has used up its open files")},
       {"unfinished requests at the `metrics` port or the web page",
        tried_in("monitor/metrics_test.cpp", "metrics: of too many half requests the oldest go")},
-      {"events and messages that wait for a program's slow hooks or subscribers", too_many_events},
+      {"cluster events that wait for slow hooks", too_many_hook_events},
+      {"publications that wait for one slow subscription of a program", too_many_publications},
       {"lines that the log cannot write so fast", too_many_lines},
       {"text of a line in the log", too_long_line}};
   const auto rows = limits_table(3);

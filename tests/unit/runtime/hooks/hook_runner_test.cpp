@@ -83,7 +83,8 @@ TEST_CASE(
   runner.emit(hook::DeadLetter{"c", "two", "no such child"});
   runner.stop();
   CHECK(ran == std::vector<std::string>{"one", "two"});
-  CHECK(reports.lines == std::vector<std::string>{"a dead letter, 'one' for 'c': full"});
+  CHECK(reports.lines == std::vector<std::string>{"a dead letter, 'one' for 'c': full",
+                                                  "a dead letter, 'two' for 'c': no such child"});
 }
 
 TEST_CASE("hooks: the line of a dead letter says why, however long its names are") {
@@ -284,20 +285,21 @@ TEST_CASE(
   std::promise<void> release;
   std::promise<void> drained;
   std::vector<std::uint64_t> missed;
-  const auto id = hooks.subscribe("big", [&](const TopicMessage& m) {
-    missed.push_back(m.missed);
-    if (missed.size() == 1) {
-      started.set_value();
-      release.get_future().wait();
-    }
-    if (missed.size() == 1 + kWait) drained.set_value();
-  });
+  const auto id = hooks.subscribe({"big", [&](const TopicMessage& m) {
+                                     missed.push_back(m.missed);
+                                     if (missed.size() == 1) {
+                                       started.set_value();
+                                       release.get_future().wait();
+                                     }
+                                     if (missed.size() == 1 + kWait) drained.set_value();
+                                   }});
   const auto large = std::make_shared<TopicMessage>();
+  large->topic = "big";
   large->body = Bytes(1 << 20, 'x');
   hooks.published(id, large);
   started.get_future().wait();
   for (std::size_t i = 0; i < kWait + 6; ++i) hooks.published(id, large);
-  CHECK(hooks.counters().dropped == 6);
+  CHECK(hooks.take_dropped().at(0).count == 6);
   release.set_value();
   drained.get_future().wait();
   hooks.published(id, large);
@@ -305,6 +307,24 @@ TEST_CASE(
   std::vector<std::uint64_t> told(kWait + 2);
   told.back() = 6;
   CHECK(missed == told);
+}
+
+TEST_CASE("hooks: the end of the thread discards the backlog when its patience is over") {
+  Reports reports;
+  HookRunner hooks(reports.sink());
+  std::uint64_t handled = 0;
+  std::uint64_t missed = 0;
+  const auto tick = std::make_shared<TopicMessage>(TopicMessage{.topic = "tick"});
+  // Each publication causes the next, so the backlog never ends.
+  SubscriptionId id = 0;
+  id = hooks.subscribe({"tick", [&](const TopicMessage&) { ++handled, hooks.published(id, tick); },
+                        [&](const Missed& loss) { missed += loss.count; }});
+  hooks.published(id, tick);
+  hooks.stop(Duration(0));
+  CHECK(handled > 0);
+  CHECK(missed == 1);
+  REQUIRE_FALSE(reports.lines.empty());
+  CHECK(reports.lines.back().starts_with("0 events and 1 publications were discarded"));
 }
 
 }  // namespace
