@@ -24,6 +24,8 @@ void Arrivals::on_frame_from(RouteId route, const PrincipalPtr& who, std::string
   arrived(event::RouteFrame{route, Bytes(frame), who});
 }
 
+void Arrivals::on_route_closed(RouteId route) { arrived(event::RouteClosed{route}); }
+
 void Arrivals::on_publication(std::string_view frame) {
   arrived(event::Publication{std::make_shared<const Bytes>(frame)});
 }

@@ -30,6 +30,7 @@ class Arrivals final : public TransportEvents {
   void on_link_frame(LinkId link, std::string_view frame) override;
   void on_route_frame(RouteId route, std::string_view frame) override;
   void on_frame_from(RouteId route, const PrincipalPtr& who, std::string_view frame) override;
+  void on_route_closed(RouteId route) override;
   void on_publication(std::string_view frame) override;
   void on_link_up(LinkId link) override;
   void on_link_down(LinkId link, bool refused) override;

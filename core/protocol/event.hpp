@@ -80,6 +80,9 @@ struct RouteFrame {
   Bytes frame{};
   PrincipalPtr who{};
 };
+struct RouteClosed {
+  RouteId route = 0;
+};
 struct Publication {
   std::shared_ptr<const Bytes> frame{};  ///< one copy, however many hubs of this process it reaches
 };
@@ -333,7 +336,7 @@ using EventWith =
           event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered, event::Saved,
           event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
           event::EntityResized, event::HostReadiness, event::AskTopicPosition, event::PublicationsDropped,
-          event::Submitted<Requests>...>;
+          event::RouteClosed, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

@@ -2,57 +2,18 @@
 // only.
 #pragma once
 
-#include <cstddef>
-#include <list>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "core/api/rights.hpp"
 #include "core/base/containers.hpp"
 #include "processhub/transport.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 #include "transport/zmq/peer_connection.hpp"
 
 namespace processhub::zmq_detail {
-
-/// Numbers the identities that ROUTER gives to its connections. ROUTER does not say when a connection ends,
-/// so the table is bounded and forgets the one that was idle longest.
-class RouteTable {
- public:
-  explicit RouteTable(std::size_t limit) : limit_(limit) {}
-
-  /// The number of the connection a frame came from; a new number if it is not known (any more).
-  /// A peer can choose the identity of an earlier connection, so the `user_id` of its handshake must match
-  /// too.
-  RouteId number_of(std::string_view identity, std::string_view user_id = {});
-  /// Empty if the route is not known (any more). Valid until the next call that is not const.
-  std::string_view identity_of(RouteId route) const;
-  void forget(RouteId route);
-  /// Who is at the route that number_of() gave last; null until it is set.
-  PrincipalPtr& who() { return by_age_.front().who; }
-  std::size_t size() const { return by_age_.size(); }
-
- private:
-  struct Route {
-    RouteId id = 0;
-    std::string identity{};
-    std::string user_id{};
-    PrincipalPtr who{};
-  };
-  using Position = std::list<Route>::iterator;
-
-  void erase(Position position);
-
-  std::size_t limit_;
-  RouteId last_id_ = 0;
-  std::list<Route> by_age_{};  ///< the one used last in front
-  std::unordered_map<std::string_view, Position, LocalHash> by_identity_{};
-  std::unordered_map<RouteId, Position> by_id_{};
-};
 
 class ConnectionTable {
  public:

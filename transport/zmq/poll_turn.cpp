@@ -112,6 +112,9 @@ void ZmqTransport::read_server_monitor(Server& server) {
       server.accepted.erase(event->value);
       if (&server == &router_) keys_.forget(event->value);
     }
+    // A connection whose identity another one takes over ends without an event, until its descriptor is
+    // reused.
+    if (&server == &router_ && (event->what & kComings) != 0) routes_.close_descriptor(event->value);
     if (!is_handshake_failure(event->what)) continue;
     ++counters_.failed_handshakes;
     const std::string why = describe_handshake_failure(*event);
@@ -126,6 +129,7 @@ void ZmqTransport::read_server_monitor(Server& server) {
       notes_.add(server.endpoint + why,
                  "a peer connecting to " + server.endpoint + " failed the handshake: " + why);
   }
+  if (routes_.any_closed()) queue_router();
 }
 
 // A reader counts as queued until its input is found empty: a send from a callback is covered by the look
@@ -149,6 +153,14 @@ void ZmqTransport::serve_readers(Turn& turn) {
 
 /// True if its share ended before its input.
 bool ZmqTransport::serve_router(Turn& turn, int share) {
+  const bool has_more = read_router(turn, share);
+  if (!routes_.any_closed()) return has_more;
+  for (const auto route : routes_.take_ended(!has_more)) turn.events.on_route_closed(route);
+  turn.delivered = true;
+  return true;  // a callback may have sent something, which can hide the signal of new input
+}
+
+bool ZmqTransport::read_router(Turn& turn, int share) {
   for (; share > 0; --share) {
     if (!router_.socket || !receive_part(router_.socket, identity_)) return false;
     const bool has_body = identity_.more() && receive_part(router_.socket, body_);
@@ -159,28 +171,39 @@ bool ZmqTransport::serve_router(Turn& turn, int share) {
     }
     --turn.budget;
     turn.delivered = true;
-    const char* given = zap_ ? zmq_msg_gets(body_.handle(), "User-Id") : nullptr;
-    const auto user_id = given != nullptr ? std::string_view(given) : std::string_view();
-    const auto route = routes_.number_of(view_of(identity_), user_id);
-    if (!routes_.who()) routes_.who() = who_sent(body_, ZapHandler::key_in(user_id));
-    if (routes_.who())
-      turn.events.on_frame_from(route, routes_.who(), view_of(body_));
+    if (const auto& route = route_of_frame(); route.who)
+      turn.events.on_frame_from(route.id, route.who, view_of(body_));
     else
       ++counters_.bad_messages;
   }
   return true;
 }
 
-/// Identifies a connection by its first frame. Null: this node has keys, and `key` is none that counts.
-PrincipalPtr ZmqTransport::who_sent(zmq::message_t& frame, const std::string& key) {
+/// Of the frame in `identity_` and `body_`.
+RouteTable::Route& ZmqTransport::route_of_frame() {
+  const char* user_id = zap_ ? zmq_msg_gets(body_.handle(), "User-Id") : nullptr;
+  const RouteTable::Sender sender{view_of(identity_), user_id != nullptr ? user_id : "",
+                                  zmq_msg_get(body_.handle(), ZMQ_SRCFD)};
+  auto* route = routes_.on_frame(sender);
+  if (route == nullptr) {
+    // The events of earlier connections with this descriptor come first, so that none ends this route.
+    read_server_monitor(router_);
+    route = &routes_.add(sender);
+    if (!router_.accepted.contains(sender.fd)) routes_.close(route->id);
+  }
+  if (!route->who) route->who = who_sent(body_, sender);
+  return *route;
+}
+
+/// Identifies a connection by its first frame. Null: this node has keys, and the sender has none that counts.
+PrincipalPtr ZmqTransport::who_sent(zmq::message_t& frame, const RouteTable::Sender& sender) {
+  const auto key = ZapHandler::key_in(sender.user_id);
   auto who = zap_ ? zap_->owner_of(key) : Principal();
   if (!who) return nullptr;
   if (const char* from = zmq_msg_gets(frame.handle(), "Peer-Address")) who->from = from;
   if (zap_) {
-    const int fd = zmq_msg_get(frame.handle(), ZMQ_SRCFD);
-    if (fd < 0) return nullptr;    // its key could not be revoked
-    read_server_monitor(router_);  // what it tells of an earlier connection with this descriptor comes first
-    if (!keys_.prove(fd, key)) return end_connections(router_, {fd}), nullptr;
+    if (sender.fd < 0) return nullptr;  // its key could not be revoked
+    if (!keys_.prove(sender.fd, key)) return end_connections(router_, {sender.fd}), nullptr;
   }
   return std::make_shared<const Principal>(std::move(*who));
 }

@@ -16,8 +16,6 @@ namespace processhub {
 namespace zmq_detail {
 namespace {
 
-// Live routes are bounded by the open files; this bounds what is remembered of dead ones, to some 10 MB.
-constexpr std::size_t kMaxRoutes = 65'536;
 // One I/O thread moves more than two million small frames a second; a second one only competes for the cores.
 constexpr int kIoThreads = 1;
 
@@ -40,8 +38,7 @@ SocketSetup socket_setup(const HubConfig& config, const std::optional<CurveSetti
 ZmqTransport::ZmqTransport(const HubConfig& config, std::optional<CurveSettings> curve)
     : setup_(socket_setup(config, curve)),
       may_leave_loopback_(curve.has_value() || config.security.insecure),
-      context_(kIoThreads, claim_capacity().sockets),
-      routes_(kMaxRoutes) {
+      context_(kIoThreads, claim_capacity().sockets) {
   const zmq::socket_t starts_the_threads(context_, zmq::socket_type::pair);
   if (!watch(wake_up_.fd(), Source::wake_up))
     throw std::system_error(errno, std::generic_category(), "epoll_ctl");
@@ -168,7 +165,7 @@ SendStatus ZmqTransport::reply(RouteId route, std::string_view frame) {
   if (identity.empty() || !router_.socket || refuse_oversize(frame)) return SendStatus::unroutable;
   const SendStatus status = send_to(router_.socket, identity, frame);
   queue_router();
-  if (status == SendStatus::unroutable) routes_.forget(route);
+  if (status == SendStatus::unroutable) routes_.close(route);
   return status;
 }
 

@@ -14,6 +14,8 @@
 //    that. This is done here and not by ZMQ_IMMEDIATE, which also throws away what a peer said last and we
 //    have not read yet.
 //  * ROUTER identities are left to ZeroMQ: they are unique per connection, so two peers cannot collide.
+//  * on_route_closed: ZMQ_ROUTER_NOTIFY is a draft, so RouteTable matches the monitor's descriptors with the
+//    descriptors of frames.
 //  * on_link_down(refused): libzmq reports no connect errno, so one non-blocking connect() of our own finds
 //  out. A link that
 //    went down is reported once, and once more as refused if that only shows later; a link that was never up

@@ -17,6 +17,7 @@
 #include "transport/zmq/capacity.hpp"
 #include "transport/zmq/connection_table.hpp"
 #include "transport/zmq/peer_connection.hpp"
+#include "transport/zmq/route_table.hpp"
 #include "transport/zmq/security/curve_settings.hpp"
 #include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/security/zap_handler.hpp"
@@ -122,7 +123,9 @@ class ZmqTransport final : public Transport, public runtime::CrashPublisher {
   void read_server_monitor(Server& server);
   void serve_readers(Turn& turn);
   bool serve_router(Turn& turn, int share);
-  PrincipalPtr who_sent(zmq::message_t& frame, const std::string& key);
+  bool read_router(Turn& turn, int share);
+  RouteTable::Route& route_of_frame();
+  PrincipalPtr who_sent(zmq::message_t& frame, const RouteTable::Sender& sender);
   void tell_notes(TransportEvents& events);
   bool serve_connection(ConnectionId id, Turn& turn, int share);
   bool deliver_frames(PeerConnection& connection, Turn& turn, int& share);
@@ -151,7 +154,7 @@ class ZmqTransport final : public Transport, public runtime::CrashPublisher {
   Server router_{};
   Server publisher_{};
   CrashHandoff publisher_handoff_{};  ///< guards the socket of `publisher_`, once it is bound
-  RouteTable routes_;
+  RouteTable routes_{};
   ProvenKeys keys_{};
   ConnectionTable connections_{};
 

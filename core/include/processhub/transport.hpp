@@ -48,6 +48,8 @@ class TransportEvents {
   virtual void on_key_refused(LinkId /*link*/) {}
   /// Something that whoever runs the node should read: few lines, however often it happens.
   virtual void on_note(const std::string& /*text*/) {}
+  /// An incoming connection has ended. It is reported once, after its frames.
+  virtual void on_route_closed(RouteId /*route*/) {}
 };
 
 struct BoundAddresses {

@@ -27,6 +27,7 @@ class Dispatcher {
   // -- events
   void on(event::LinkFrame& e) { hub_.links.on(e); }
   void on(event::RouteFrame& e) { hub_.links.on(e); }
+  void on(event::RouteClosed& e) { hub_.links.clients().on_route_closed(e.route); }
   void on(event::Publication& e) { take_publication(*e.frame, {}); }
   void on(event::LinkUp& e) { hub_.links.on(e); }
   void on(event::LinkDown& e) { hub_.links.on(e); }

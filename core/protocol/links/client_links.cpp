@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <vector>
 
 #include "core/api/system_messages.hpp"
 #include "core/api/views.hpp"
@@ -168,6 +169,14 @@ const Error& ClientLinks::note_refused(Client& client, const Error& why) {
              "refused a message of " + client.who->str() + ": " + why.message + " (" + std::to_string(n) +
                  " so far)");
   return why;
+}
+
+/// A connection has several sessions if its hello was repeated.
+void ClientLinks::on_route_closed(RouteId route) {
+  std::vector<std::uint64_t> ended;
+  for (const auto& [id, client] : clients_)
+    if (client.route == route) ended.push_back(id);
+  for (const auto id : ended) on_goodbye(id);
 }
 
 void ClientLinks::tick() {

@@ -57,6 +57,8 @@ class ClientLinks {
   /// False: the session is not a client's.
   bool on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest);
   void on_goodbye(std::uint64_t client) { clients_.erase(client); }
+  /// A session ends with its connection.
+  void on_route_closed(RouteId route);
   void tick();
   void flush();
   Time next_deadline() const {

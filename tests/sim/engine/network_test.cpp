@@ -149,7 +149,7 @@ TEST_CASE("a long cut breaks the connection and what it held is lost") {
   net.network.heal_all();
   net.run(1s);
   CHECK(net.at_a == Lines{"link 1 down", "link 1 up"});
-  CHECK(net.at_b.empty());
+  CHECK(net.at_b == Lines{"route 1 closed"});
 }
 
 TEST_CASE("frames for a link that is not connected wait for it, or are refused") {

@@ -42,6 +42,11 @@ class FullNode {
     exchange(session);
     return session.state() == Session::State::open;
   }
+  /// Of the client that connected as the n-th, from 1.
+  void close_connection(RouteId n) {
+    protocol::Effects effects;
+    core_.step(now, protocol::event::RouteClosed{n}, effects);
+  }
   /// What it answers.
   std::vector<Bytes> hear(RouteId route, Bytes frame) {
     protocol::Effects effects;

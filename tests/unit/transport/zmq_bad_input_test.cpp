@@ -12,7 +12,6 @@
 #include "processhub/client.hpp"
 #include "tests/unit/transport/zmq_test_support.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
-#include "transport/zmq/connection_table.hpp"
 
 namespace processhub::zmq_test::zmq_bad_input_test {
 namespace {
@@ -303,24 +302,6 @@ TEST_CASE("links that find no free descriptor come up when there are some again"
       return true;
     }));
   }
-}
-
-TEST_CASE("the route table is bounded and forgets the route that was idle longest") {
-  zmq_detail::RouteTable routes(3);
-  const RouteId a = routes.number_of("a");
-  const RouteId b = routes.number_of("b");
-  const RouteId c = routes.number_of("c");
-  CHECK(routes.number_of("a") == a);
-  const RouteId d = routes.number_of("d");  // b was idle longest
-  CHECK(routes.size() == 3);
-  CHECK(routes.identity_of(b).empty());
-  CHECK(routes.identity_of(a) == "a");
-  CHECK(routes.identity_of(c) == "c");
-  CHECK(routes.identity_of(d) == "d");
-  CHECK(routes.number_of("b") > d);  // a number is never used again
-  routes.forget(a);
-  routes.forget(a);
-  CHECK(routes.identity_of(a).empty());
 }
 
 }  // namespace processhub::zmq_test::zmq_bad_input_test

@@ -45,6 +45,7 @@ class Node : public TransportEvents {
   void on_route_frame(RouteId route, std::string_view frame) override {
     route_frames.emplace_back(route, frame);
   }
+  void on_route_closed(RouteId route) override { closed_routes.emplace_back(route, route_frames.size()); }
   void on_publication(std::string_view frame) override { publications.emplace_back(frame); }
   void on_link_up(LinkId link) override { changes[link].emplace_back("up"); }
   void on_link_down(LinkId link, bool refused) override {
@@ -65,6 +66,7 @@ class Node : public TransportEvents {
   BoundAddresses address{};
   std::vector<std::pair<LinkId, std::string>> link_frames{};
   std::vector<std::pair<RouteId, std::string>> route_frames{};
+  std::vector<std::pair<RouteId, std::size_t>> closed_routes{};  ///< with the number of frames before
   std::vector<std::string> publications{};
   std::map<LinkId, std::vector<std::string>> changes{};
   std::map<LinkId, int> keys_refused{};

@@ -100,6 +100,7 @@ struct EventText {
   std::string operator()(const event::RouteFrame& e) {
     return fmt::format("route {} frame {}", e.route, frame_text(e.frame));
   }
+  std::string operator()(const event::RouteClosed& e) { return fmt::format("route {} closed", e.route); }
   std::string operator()(const event::Publication& e) {
     return fmt::format("publication {}", frame_text(*e.frame));
   }

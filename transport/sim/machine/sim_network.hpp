@@ -178,6 +178,7 @@ class SimNetwork {
   // Ends of connections.
   void reset(std::uint64_t connection);
   void peer_closed(std::uint64_t connection, bool there);
+  void tell_closed(const Connection& c);
   void tell_down(const Connection& connection);
   void forget(std::uint64_t connection);
   /// In the order they were made. A copy: what is done to one may end others.

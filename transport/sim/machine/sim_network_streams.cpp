@@ -121,13 +121,20 @@ void SimNetwork::reset(std::uint64_t id) {
   counters_.lost += c.there.held.size() + c.back.held.size();
   forget(id);
   tell_down(c);
+  tell_closed(c);
 }
 
 /// The end of a stream arrived: `there` says which way it travelled.
 void SimNetwork::peer_closed(std::uint64_t id, bool there) {
   const Connection c = std::move(connections_.at(id));
   forget(id);
-  if (!there) tell_down(c);
+  there ? tell_closed(c) : tell_down(c);
+}
+
+void SimNetwork::tell_closed(const Connection& c) {
+  const auto& host = hosts_[c.listener];
+  if (!c.subscription && host.attached && host.life == c.listener_life)
+    host.deliver(protocol::event::RouteClosed{c.route});
 }
 
 void SimNetwork::tell_down(const Connection& c) {

@@ -13,6 +13,8 @@ void report_arrival(const protocol::Event& event, TransportEvents& to) {
     return to.on_link_frame(frame->link, frame->frame);
   if (const auto* frame = get_if<protocol::event::RouteFrame>(&event))
     return to.on_frame_from(frame->route, frame->who, frame->frame);
+  if (const auto* closed = get_if<protocol::event::RouteClosed>(&event))
+    return to.on_route_closed(closed->route);
   if (const auto* publication = get_if<protocol::event::Publication>(&event))
     return to.on_publication(*publication->frame);
   if (const auto* up = get_if<protocol::event::LinkUp>(&event)) return to.on_link_up(up->link);

@@ -1,4 +1,4 @@
-// A client's session belongs to the key that has opened it.
+// A client's session belongs to the key and the connection that have opened it.
 #include <doctest/doctest.h>
 
 #include "tests/unit/runtime/full_node.hpp"
@@ -23,6 +23,13 @@ TEST_CASE("clients: a session continues only with the key and the rights of its 
   CHECK(continues_as({"ops", "10.0.0.8", {{Right::operate}}}));
   CHECK_FALSE(continues_as({"ops", "10.0.0.7", {{Right::read}}}));
   CHECK_FALSE(continues_as({"other", "10.0.0.7", {{Right::operate}}}));
+}
+
+TEST_CASE("clients: a session ends with its connection") {
+  FullNode node;
+  node.close_connection(1);
+  CHECK_FALSE(node.still_knows(node.clients[0]));
+  CHECK(node.still_knows(node.clients[1]));
 }
 
 }  // namespace processhub::hub_test::session_owner_test
