@@ -30,6 +30,7 @@ FRAGMENT, LAST_FRAGMENT, QUESTION, ANSWER = 1, 2, 8, 16
 LEAVING, TOPIC_NEWS = 6, 34  # places in docs/reference/wire.md
 A_STORE = 0xb08ea376bdf63ab8  # among the worker types of a node that has one
 KEYS_AND_VIEWS = 0x4fa761f5395f87a7  # likewise, of a node that knows `ph.keyed` and `ph.find`
+CLIENT_ID = 'python', 1  # the same for all, because a node keeps each distinct id for ever
 FRAME_TARGET = 64 * 1024
 WINDOW = 256
 QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, and for its answer
@@ -138,8 +139,7 @@ class Session:
 
     def _greet(self, deadline: float) -> None:
         self._nonce = secrets.randbits(62) + 1
-        self._self = [f'python-{os.getpid()}-{secrets.randbits(32)}', time.time_ns() // 1000]
-        hello = [VERSION, VERSION, '', 1, [self._self], '', 0, self._nonce]
+        hello = [VERSION, VERSION, '', 1, [CLIENT_ID], '', 0, self._nonce]
         self._put(b'PH' + bytes([VERSION, HELLO]) + pack(hello))
         while not self._id:
             if time.monotonic() >= deadline:

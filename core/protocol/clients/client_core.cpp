@@ -413,7 +413,9 @@ void ClientCore::connect(const std::string& endpoint) {
     return tell_gateway();
   }
   const auto give_up = now_ + addresses_.patience(endpoint);
-  links_.emplace(id, Link{endpoint, ClientSession(self_, port_.fresh_nonce(), one_node_), give_up});
+  // A node keeps each NodeId that it decodes for ever, and tells sessions apart by their nonces.
+  const auto anonymous = NodeId::of("client", 1);
+  links_.emplace(id, Link{endpoint, ClientSession(anonymous, port_.fresh_nonce(), one_node_), give_up});
 }
 
 /// A node that was left behind lacks the new patterns: what it tells would pass over their messages.

@@ -44,7 +44,7 @@ class ClientSession {
     ended,  ///< refused, or the node forgot the session: why() says so
   };
 
-  /// `nonce` and the identity must be fresh for every session.
+  /// `nonce` must be fresh for every session.
   ClientSession(NodeId self, std::uint64_t nonce, bool one_node = false)
       : self_(self), nonce_(nonce), one_node_(one_node) {}
 
