@@ -39,13 +39,12 @@ constexpr std::string_view status_name(CallStatus status) {
   return "?";
 }
 
-// Ensure_children, of a Hub and of a Client.
+inline Error nothing_to_ensure() { return {ErrorCode::invalid, "ensure_children: no children are named"}; }
 
 /// `start(specs, options)` asks for them. An error unless all run.
 template <class Start>
 Future<StartResult> ensure_all(std::vector<ChildSpec> specs, StartOptions options, Start start) {
-  if (specs.empty())
-    return Future<StartResult>({ErrorCode::invalid, "ensure_children: no children are named"});
+  if (specs.empty()) return Future<StartResult>(nothing_to_ensure());
   options.ensure = true;
   const Promise<StartResult> promise;
   start(std::move(specs), std::move(options)).then([promise](const Result<StartResult>& result) {

@@ -97,6 +97,14 @@ class Client::Impl {
     engine_.ask({ClientRequest::Kind::subscribe, {}, {}, deadline_in(timeout), answered});
     return Future<void>(answered);
   }
+  Future<StartResult> start(std::vector<ChildSpec> specs, StartOptions options, bool needs_all) {
+    for (auto& spec : specs) apply(options, spec);
+    options.timeout = bounded(options.timeout);
+    auto arguments = json_of(runtime::packed(request::Start{{}, std::move(options)}));
+    arguments.erase("specs");  // each part has its own
+    return assembly::start_in_parts(parts_of("start", kAnswerOnItsWay), std::move(arguments),
+                                    std::move(specs), needs_all);
+  }
   Future<StopResult> stop(const char* what, Json value, const StopOptions& options) {
     return assembly::stop_in_parts(
         parts_of("stop", kAnswerOnItsWay),
@@ -223,12 +231,7 @@ void Client::unsubscribe(SubscriptionId subscription) {
 
 Future<StartResult> Client::start_children(std::vector<ChildSpec> specs, StartOptions options) {
   if (!impl_) return runtime::MovedFrom();
-  for (auto& spec : specs) apply(options, spec);
-  options.timeout = bounded(options.timeout);
-  auto arguments = json_of(runtime::packed(request::Start{{}, std::move(options)}));
-  arguments.erase("specs");  // each part has its own
-  return assembly::start_in_parts(impl_->parts_of("start", kAnswerOnItsWay), std::move(arguments),
-                                  std::move(specs));
+  return impl_->start(std::move(specs), std::move(options), false);
 }
 Future<StartResult> Client::start_child(ChildSpec spec, StartOptions options) {
   std::vector<ChildSpec> specs;
@@ -236,8 +239,10 @@ Future<StartResult> Client::start_child(ChildSpec spec, StartOptions options) {
   return start_children(std::move(specs), std::move(options));
 }
 Future<StartResult> Client::ensure_children(std::vector<ChildSpec> specs, StartOptions options) {
-  return ensure_all(std::move(specs), std::move(options),
-                    [this](auto all, auto how) { return start_children(std::move(all), std::move(how)); });
+  if (specs.empty()) return Future<StartResult>(nothing_to_ensure());
+  if (!impl_) return runtime::MovedFrom();
+  options.ensure = true;
+  return impl_->start(std::move(specs), std::move(options), true);
 }
 Future<StartResult> Client::ensure_child(ChildSpec spec, StartOptions options) {
   std::vector<ChildSpec> specs;

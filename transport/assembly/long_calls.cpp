@@ -82,8 +82,9 @@ class ListCall final : public LongCall<std::vector<ChildInfo>> {
 
 class StartCall final : public LongCall<StartResult> {
  public:
-  StartCall(AskPart ask, Json arguments, std::vector<ChildSpec> specs)
+  StartCall(AskPart ask, Json arguments, std::vector<ChildSpec> specs, bool needs_all)
       : LongCall(std::move(ask)),
+        needs_all_(needs_all),
         specs_(std::move(specs)),
         order_(
             std::move(arguments), [this] { return next_spec(); }, kChildrenOfAPart) {}
@@ -109,9 +110,11 @@ class StartCall final : public LongCall<StartResult> {
     }
     specs_ = std::vector<ChildSpec>();  // the future may be kept
     update_status(all_);
+    if (needs_all_) return all_or_error(std::move(all_));
     return std::move(all_);
   }
 
+  const bool needs_all_;
   std::vector<ChildSpec> specs_;
   std::size_t taken_ = 0;
   PartOrder order_;
@@ -159,9 +162,11 @@ Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::c
   return std::make_shared<ListCall>(std::move(ask), std::move(arguments), timeout)->begin();
 }
 
-Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs) {
+Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs,
+                                   bool needs_all) {
   if (const auto good = check_all(specs); !good) return Future<StartResult>(good.error());
-  return std::make_shared<StartCall>(std::move(ask), std::move(arguments), std::move(specs))->begin();
+  return std::make_shared<StartCall>(std::move(ask), std::move(arguments), std::move(specs), needs_all)
+      ->begin();
 }
 
 Future<StopResult> stop_in_parts(AskPart ask, Json arguments) {

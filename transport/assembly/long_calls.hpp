@@ -15,8 +15,9 @@ using AskPart = std::function<void(Bytes arguments, std::chrono::milliseconds ti
                                    std::shared_ptr<detail::CallSink> answered)>;
 
 Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::chrono::milliseconds timeout);
-/// `arguments`: without the specs. Nothing is sent if one of them is wrong.
-Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs);
+/// `arguments`: without the specs. Nothing is sent if one of them is wrong. `needs_all`: it is an error
+/// unless all run.
+Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs, bool needs_all);
 Future<StopResult> stop_in_parts(AskPart ask, Json arguments);
 
 }  // namespace processhub::assembly

@@ -84,10 +84,10 @@ class PROCESSHUB_API Client {
     using Answer = detail::AnswerTo<R, M>;
     const auto child = lookup(id, options.timeout).get();
     if (!child) return Future<InstanceAnswers<Answer>>(child.error());
-    return detail::call_each<Answer>(id, child->instances, [&](To to) {
+    return detail::call_each<Answer>(id, child->instances, [&](To to, auto answered) {
       auto one = options;
       one.to = to;
-      return call<R>(id, message, one);
+      call_then(id, message_name<M>(), processhub::encode(message), one, false, std::move(answered));
     });
   }
   template <class M>

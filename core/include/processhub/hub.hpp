@@ -6,6 +6,7 @@
 // std::logic_error if they return no Result or Future; unsubscribe() does nothing.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -52,35 +53,50 @@ class TypedCall final : public FutureState<R>, public CallSink {
   }
 };
 
-/// Gathers what `call(To)` answers of each instance that runs.
+/// The future of call_all. It uses no callback, which would wait for the callback thread.
+template <class R>
+struct GatheredAnswers : FutureState<InstanceAnswers<R>> {
+  InstanceAnswers<R> answers{};
+  std::atomic<std::size_t> open{0};
+};
+
+/// Stores the answer of one instance. The last answer completes the future.
+template <class R>
+class InstanceCall final : public CallSink {
+ public:
+  InstanceCall(std::shared_ptr<GatheredAnswers<R>> gathered, std::size_t index)
+      : gathered_(std::move(gathered)), index_(index) {}
+  bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
+    if (!all_) {
+      gathered_->answers[index_].answer = detail::decode_answer<R>(answer);
+      if (--gathered_->open > 0) return true;
+      all_.emplace(std::move(gathered_->answers));
+    }
+    if (!may_run_callbacks) return gathered_->complete_quietly(*all_);
+    gathered_->complete(std::move(*all_));
+    return true;
+  }
+
+ private:
+  std::shared_ptr<GatheredAnswers<R>> gathered_;
+  std::size_t index_;
+  std::optional<Result<InstanceAnswers<R>>> all_{};
+};
+
+/// Runs `call(To, sink)` for each instance that runs, and gathers the answers.
 template <class R, class Call>
 Future<InstanceAnswers<R>> call_each(std::string_view id, const std::vector<Instance>& instances, Call call) {
-  struct Gathered {
-    std::mutex mutex{};
-    InstanceAnswers<R> answers{};
-    std::size_t open = 0;
-    Promise<InstanceAnswers<R>> promise{};
-  };
-  const auto gathered = std::make_shared<Gathered>();
+  const auto gathered = std::make_shared<GatheredAnswers<R>>();
   for (const auto& instance : instances)
     if (instance.state == InstanceState::running)
       gathered->answers.push_back(
           {instance.ref.node, Error{ErrorCode::unknown, "the request has not been made yet"}});
-  gathered->open = gathered->answers.size();
-  const auto future = gathered->promise.future();
-  if (gathered->open == 0)
-    gathered->promise.complete({ErrorCode::no_such_child, "no instance of '" + std::string(id) + "' runs"});
-  for (std::size_t i = 0, n = gathered->open; i < n; ++i) {
-    const auto node = gathered->answers[i].node;
-    call(To::node(node.name())).then([gathered, i](const Result<R>& answer) {
-      std::unique_lock lock(gathered->mutex);
-      gathered->answers[i].answer = answer;
-      if (--gathered->open > 0) return;
-      lock.unlock();
-      gathered->promise.complete(std::move(gathered->answers));
-    });
-  }
-  return future;
+  const auto count = gathered->open = gathered->answers.size();
+  if (count == 0)
+    gathered->complete({ErrorCode::no_such_child, "no instance of '" + std::string(id) + "' runs"});
+  for (std::size_t i = 0; i < count; ++i)
+    call(To::node(gathered->answers[i].node.name()), std::make_shared<InstanceCall<R>>(gathered, i));
+  return Future<InstanceAnswers<R>>(gathered);
 }
 }  // namespace detail
 
@@ -185,10 +201,10 @@ class PROCESSHUB_API Hub {
                                                            const CallOptions& options = {}) {
     using Answer = detail::AnswerTo<R, M>;
     if (!impl_) return Future<InstanceAnswers<Answer>>(cast_raw(id, {}, {}).error());  // it was moved from
-    return detail::call_each<Answer>(id, instances(id), [&](To to) {
+    return detail::call_each<Answer>(id, instances(id), [&](To to, auto answered) {
       auto one = options;
       one.to = to;
-      return call<R>(id, message, one);
+      call_then(id, message_name<M>(), processhub::encode(message), one, std::move(answered));
     });
   }
   template <class R = detail::DeducedAnswer, class M>
