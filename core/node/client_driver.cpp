@@ -98,15 +98,27 @@ void ClientDriver::turn() {
   lock.lock();
   open_ = core_.open_requests();
   lock.unlock();
+  if (time >= drops_due_) send_drops(time);
   if (!is_closing) return;
   // The sender of a cast or a publication would never learn of its loss, so the client waits for those.
   closes_at_ = std::min(closes_at_, time + Client::kPatience);
   has_ended_ = !core_.has_unconfirmed() || time >= closes_at_;
-  if (has_ended_) core_.close(time);
+  if (!has_ended_) return;
+  send_drops(time);
+  core_.close(time);
+  topics_.finish(callbacks());
 }
 
+void ClientDriver::send_drops(Time time) {
+  if (drops_ == 0) return;
+  drops_due_ = time + std::chrono::seconds(1);
+  if (core_.send_drops(drops_)) drops_ = 0;
+}
+
+/// The callback thread decodes a large answer, unless a topic handler may hold it beyond the deadline.
 void ClientDriver::finish(const CallAnswer& answer, Result<Bytes> result) {
-  OpenAnswers::end_call(callbacks(), answer, std::move(result));
+  if (!topics_.is_busy()) return OpenAnswers::end_call(callbacks(), answer, std::move(result));
+  if (!answer->finish(result, false)) OpenAnswers::end_on_pool(callbacks(), answer, std::move(result));
 }
 
 void ClientDriver::on_gateway(protocol::Gateway gateway) {

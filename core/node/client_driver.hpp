@@ -35,7 +35,9 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   // -- the client's thread
   void turn();
   /// When the next turn is due, unless a frame or wake() comes first.
-  Time next_deadline() const { return std::min(core_.next_deadline(), closes_at_); }
+  Time next_deadline() const {
+    return std::min({core_.next_deadline(), closes_at_, drops_ > 0 ? drops_due_ : kNever});
+  }
   bool has_ended() const { return has_ended_; }
   protocol::ClientCore& core() { return core_; }
   const protocol::ClientCore& core() const { return core_; }
@@ -48,6 +50,7 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   virtual void on_connection(NodeId gateway) = 0;
 
   Result<void> submit(OutgoingMessage& message, CallAnswer& answer);
+  void send_drops(Time time);
   /// Calls add(requests) under the lock, if there is room.
   template <class Add>
   Result<void> admit(std::size_t size, Add add);
@@ -56,7 +59,8 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   void finish(const CallAnswer& answer, Result<Bytes> result) final;
   void on_gateway(protocol::Gateway gateway) final;
   protocol::SubscribeArgs subscriptions(bool changes) final { return topics_.patterns(changes); }
-  void on_news(protocol::TopicNews news) final { topics_.deliver(std::move(news), callbacks()); }
+  void on_news(protocol::TopicNews news) final { drops_ += topics_.deliver(std::move(news), callbacks()); }
+  void on_missed(const Missed& loss) final { topics_.report(loss, callbacks()); }
 
   const HomeProcess home_{};
   const std::size_t max_waiting_;
@@ -73,6 +77,8 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   protocol::ClientCore core_;
   Time closes_at_ = kNever;
   bool has_ended_ = false;
+  std::uint64_t drops_ = 0;  ///< publications that `topics_` has dropped, and no node has counted yet
+  Time drops_due_{};
 };
 
 }  // namespace processhub::runtime

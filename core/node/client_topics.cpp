@@ -1,21 +1,26 @@
 #include "core/node/client_topics.hpp"
 
+#include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace processhub::runtime {
 
 namespace {
-constexpr std::size_t kMostUnhandled = 100'000;
-constexpr std::size_t kMostUnhandledBytes = 64 << 20;  // which the last ones may exceed
+std::size_t size_of(const TopicMessage& message) {
+  return message.topic.size() + message.message.size() + message.body.size();
+}
 }  // namespace
 
-SubscriptionId ClientTopics::add(std::string pattern, ClientTopics::Handler handler) {
+SubscriptionId ClientTopics::add(std::string pattern, Handler handler, MissedHandler on_missed) {
   if (home_.left()) return 0;
   const LockGuard lock(mutex_);
   const auto id = ++last_subscription_;
   if (++patterns_[pattern] == 1) changed_patterns_.insert(pattern);
-  subscriptions_[id] = {std::move(pattern), std::make_shared<const Handler>(std::move(handler)), 0};
+  auto& subscription = subscriptions_[id];
+  subscription.pattern = std::move(pattern);
+  subscription.losses.set_reporting(static_cast<bool>(on_missed));
+  subscription.handlers =
+      std::make_shared<const Handlers>(Handlers{std::move(handler), std::move(on_missed)});
   return id;
 }
 
@@ -29,12 +34,6 @@ void ClientTopics::remove(SubscriptionId id) {
     patterns_.erase(pattern);
   }
   subscriptions_.erase(known);
-}
-
-std::shared_ptr<const ClientTopics::Handler> ClientTopics::handler_of(SubscriptionId id) const {
-  const LockGuard lock(mutex_);
-  const auto known = subscriptions_.find(id);
-  return known != subscriptions_.end() ? known->second.handler : nullptr;
 }
 
 protocol::SubscribeArgs ClientTopics::patterns(bool changes) {
@@ -51,40 +50,109 @@ protocol::SubscribeArgs ClientTopics::patterns(bool changes) {
   return args;
 }
 
-void ClientTopics::deliver(protocol::TopicNews news, CallbackRunner& callbacks) {
-  const auto message = std::make_shared<TopicMessage>(
+template <class Count>
+void ClientTopics::note_loss(SubscriptionId id, Subscription& subscription, Count count) {
+  const bool is_queued = subscription.losses.has_reports();
+  count(subscription.losses);
+  if (!is_queued && subscription.losses.has_reports()) waiting_.push_back({id});
+}
+
+std::size_t ClientTopics::deliver(protocol::TopicNews news, CallbackRunner& callbacks) {
+  const auto message = std::make_shared<const TopicMessage>(
       TopicMessage{std::move(news.topic), std::move(news.message), std::move(news.body), news.publisher,
-                   news.number, news.missed, news.reliable});
-  struct Wanted {
-    SubscriptionId id = 0;
-    std::uint64_t dropped = 0;
-  };
-  std::vector<Wanted> wanted;
+                   news.number, news.missed, news.reliable, news.order});
+  std::size_t dropped = 0;
   {
     const LockGuard lock(mutex_);
+    const bool is_over_bytes = waiting_bytes_ >= kMostWaitingBytes;  // the subscriptions share one body
     for (auto& [id, subscription] : subscriptions_) {
       if (!topic_matches(subscription.pattern, message->topic)) continue;
-      if (waiting_.load() + wanted.size() >= kMostUnhandled || waiting_bytes_.load() >= kMostUnhandledBytes) {
-        ++subscription.dropped;
+      if (is_over_bytes || waiting_.size() >= kMostWaiting) {
+        note_loss(id, subscription, [&](Losses& losses) { losses.drop(*message); });
+        ++dropped;
       } else {
-        wanted.push_back({id, std::exchange(subscription.dropped, 0)});
+        waiting_.push_back({id, message, subscription.losses.take_repeat(*message)});
+        waiting_bytes_ += size_of(*message);
       }
     }
   }
-  for (auto& to : wanted) {
-    auto own = message;
-    if (to.dropped > 0) {
-      own = std::make_shared<TopicMessage>(*message);
-      own->missed += to.dropped;
-    }
-    ++waiting_;
-    waiting_bytes_ += own->body.size();
-    callbacks.post([this, id = to.id, own = std::move(own)] {
-      --waiting_;
-      waiting_bytes_ -= own->body.size();
-      if (const auto handler = handler_of(id)) (*handler)(*own);
-    });
+  post_if_idle(callbacks);
+  return dropped;
+}
+
+/// The node's `missed` already repeats this loss.
+void ClientTopics::report(const Missed& loss, CallbackRunner& callbacks) {
+  {
+    const LockGuard lock(mutex_);
+    for (auto& [id, subscription] : subscriptions_)
+      if (!loss.exact || topic_matches(subscription.pattern, loss.topic))
+        note_loss(id, subscription, [&](Losses& losses) { losses.add_report(loss); });
   }
+  post_if_idle(callbacks);
+}
+
+void ClientTopics::finish(CallbackRunner& callbacks) {
+  callbacks.post([this] {
+    while (run_next()) {
+    }
+  });
+}
+
+void ClientTopics::post_if_idle(CallbackRunner& callbacks) {
+  {
+    const LockGuard lock(mutex_);
+    if (waiting_.empty() || is_busy_.exchange(true)) return;
+  }
+  callbacks.post([this, &callbacks] { run_task(callbacks); });
+}
+
+void ClientTopics::run_task(CallbackRunner& callbacks) {
+  run_next();
+  {
+    const LockGuard lock(mutex_);
+    if (waiting_.empty()) return is_busy_.store(false);
+  }
+  callbacks.post([this, &callbacks] { run_task(callbacks); });
+}
+
+bool ClientTopics::run_next() {
+  UniqueLock lock(mutex_);
+  if (waiting_.empty()) return false;
+  const auto [handlers, waiting, loss] = take_call();
+  lock.unlock();
+  if (!handlers) return true;
+  try {
+    if (!waiting.message) {
+      handlers->on_missed(loss);
+    } else if (waiting.dropped == 0) {
+      handlers->on_message(*waiting.message);
+    } else {
+      auto own = *waiting.message;
+      own.missed += waiting.dropped;
+      handlers->on_message(own);
+    }
+  } catch (...) {  // NOLINT(bugprone-empty-catch): a client ignores the exceptions of its callbacks
+  }
+  return true;
+}
+
+ClientTopics::Call ClientTopics::take_call() {
+  Call call{.waiting = std::move(waiting_.front())};
+  waiting_.pop_front();
+  if (call.waiting.message) waiting_bytes_ -= size_of(*call.waiting.message);
+  const auto known = subscriptions_.find(call.waiting.id);
+  if (known == subscriptions_.end()) return call;
+  call.handlers = known->second.handlers;
+  if (call.waiting.message) return call;
+  auto& reporting = known->second.reporting;
+  if (reporting.empty()) {
+    reporting = known->second.losses.take_reports();
+    std::ranges::reverse(reporting);
+  }
+  call.loss = std::move(reporting.back());
+  reporting.pop_back();
+  if (!reporting.empty()) waiting_.push_front(call.waiting);
+  return call;
 }
 
 }  // namespace processhub::runtime

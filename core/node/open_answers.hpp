@@ -58,9 +58,9 @@ class OpenAnswers {
     if ((result && result->size() > kSmall) || !call->finish(result, false))
       end_on_pool(callbacks, call, std::move(result));
   }
+  static void end_on_pool(CallbackRunner& callbacks, const CallAnswer& call, Result<Bytes>&& result);
 
  private:
-  static void end_on_pool(CallbackRunner& callbacks, const CallAnswer& call, Result<Bytes>&& result);
   template <class T>
   static void end_promise(CallbackRunner& callbacks, const Promise<T>& promise, Result<T>&& result) {
     if (promise.complete_quietly(result)) return;

@@ -18,6 +18,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
+from unittest import mock
 
 import processhub
 from processhub_shared import SharedClient
@@ -106,6 +107,33 @@ def a_subscriber_that_was_idle_gets_what_came(endpoint):
         body = client.next_message(20).body
         publisher.publish('raw', 'bytes', body)
         assert client.next_message(20).body == body == ['\udcff']
+
+
+def a_slow_subscriber_is_told_what_it_has_missed(endpoint):
+    reports, received = [], 0
+    with processhub.Client(endpoint) as client, mock.patch('processhub.subscriptions.MOST_QUEUED_BYTES', 1000):
+        client.subscribe('slow', on_missed=reports.append)
+        for _ in range(100):
+            client.publish('slow', 'note')
+        deadline = time.monotonic() + 20
+        while received + sum(missed.count for missed in reports) < 100:
+            assert time.monotonic() < deadline
+            received += client.next_message(0.01) is not None
+        assert 0 < received < 100 and all(missed.exact for missed in reports)
+        client._drop()
+        client.nodes()
+        assert client.next_message(0) is None and processhub.Missed() in reports
+
+
+async def a_shared_subscription_reports_in_its_task(endpoint):
+    async with SharedClient(endpoint) as client:
+        reports = asyncio.Queue()
+        news = await client.subscribe('quiet', on_missed=reports.put)
+        lane, = client._news
+        await asyncio.wrap_future(lane._submit(lane._client._drop))
+        reading = asyncio.ensure_future(anext(news))
+        assert await asyncio.wait_for(reports.get(), 20) == processhub.Missed()
+        reading.cancel()
 
 
 def seeded_programs_are_different_callers(endpoint):
@@ -402,6 +430,8 @@ def main():
             what_waits_is_sent_as_it_was_and_only_in_time(endpoint)
             asyncio.run(a_closed_or_forked_one_says_so(endpoint))
             a_subscriber_that_was_idle_gets_what_came(endpoint)
+            a_slow_subscriber_is_told_what_it_has_missed(endpoint)
+            asyncio.run(a_shared_subscription_reports_in_its_task(endpoint))
             seeded_programs_are_different_callers(endpoint)
             a_datetime_is_sent_as_nanoseconds(endpoint)
             asyncio.run(a_reply_is_a_coroutine_for_many_waiters(endpoint))

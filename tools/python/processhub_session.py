@@ -18,6 +18,7 @@ from zmq.utils.monitor import recv_monitor_message
 from processhub.encoding import _simplify, decode
 from processhub.keys import KEYED, Key, key_bytes, key_unsupported
 from processhub.queries import FIND, find_unsupported
+from processhub.subscriptions import Subscriptions
 from processhub.times import EPOCH as EPOCH  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401
 from processhub.topics import matches as matches  # noqa: F401
@@ -27,7 +28,7 @@ HELLO, REFUSAL, RESET, SESSION = 1, 2, 3, 4
 CLOCK_DRIFT = 2e-4  # at most
 CONTROL, DATA = 0, 1
 FRAGMENT, LAST_FRAGMENT, QUESTION, ANSWER = 1, 2, 8, 16
-LEAVING, TOPIC_NEWS = 6, 34  # places in docs/reference/wire.md
+LEAVING, TOPIC_NEWS, TOPIC_REPLAY = 6, 34, 37  # places in docs/reference/wire.md
 A_STORE = 0xb08ea376bdf63ab8  # among the worker types of a node that has one
 KEYS_AND_VIEWS = 0x4fa761f5395f87a7  # likewise, of a node that knows `ph.keyed` and `ph.find`
 CLIENT_ID = 'python', 1  # the same for all, because a node keeps each distinct id for ever
@@ -94,11 +95,12 @@ def _close_sockets(socket: Any, monitor: Any, process: int) -> None:
 class Session:
     """As long as the connection lasts: nothing that we send is lost before that."""
 
-    def __init__(self, context: zmq.Context, route: Route, keys: Any, news: Any, deadline: float) -> None:
+    def __init__(self, context: zmq.Context, route: Route, keys: Any, topics: Subscriptions,
+                 deadline: float) -> None:
         self.endpoint = endpoint = route.endpoint
         self._reached = self._handshake_done = False
         self.replies: collections.deque[tuple[int, bytes]] = collections.deque()
-        self.news, self.leaving = news, False
+        self._topics, self.leaving, self.reports_losses = topics, False, False
         self._id = 0
         self._sent, self._received, self._confirmed = [0, 0], [0, 0], [0, 0]
         self._partial = (bytearray(), bytearray())
@@ -139,7 +141,7 @@ class Session:
 
     def _greet(self, deadline: float) -> None:
         self._nonce = secrets.randbits(62) + 1
-        hello = [VERSION, VERSION, '', 1, [CLIENT_ID], '', 0, self._nonce]
+        hello = [VERSION, VERSION, '', 1, [CLIENT_ID], '', 0, self._nonce, 0, 0, 0, 0, '', 0, 0, False, 0, True]
         self._put(b'PH' + bytes([VERSION, HELLO]) + pack(hello))
         while not self._id:
             if time.monotonic() >= deadline:
@@ -271,6 +273,7 @@ class Session:
         self.has_store, self._takes_keys = A_STORE in offers, KEYS_AND_VIEWS in offers
         self.incarnation = hello[4][0][1]
         self.note_clock(dict(enumerate(hello)).get(16, 0))
+        self.reports_losses = dict(enumerate(hello)).get(17, False)
         self._id = hello[9]
         self._socket.setsockopt(zmq.LINGER, 500)
 
@@ -301,7 +304,12 @@ class Session:
             kind, size = _part.unpack_from(body, at)
             at += _part.size
             self.leaving |= kind == LEAVING
-            (self.news if kind == TOPIC_NEWS else self.replies).append((kind, body[at:at + size]))
+            if kind == TOPIC_NEWS:
+                self._topics.on_news(body[at:at + size], self.reports_losses)
+            elif kind == TOPIC_REPLAY:
+                self._topics.on_replay(body[at:at + size])
+            else:
+                self.replies.append((kind, body[at:at + size]))
             at += size
 
     def close(self) -> None:

@@ -16,12 +16,15 @@ Needs the package processhub, processhub_session.py and processhub_dispatch.py b
 
 import _thread
 import asyncio
+import collections
+import inspect
 import weakref
 from typing import Any, AsyncIterator
 
-from processhub import CLOSED, NAMED, Error, TopicMessage
+from processhub import CLOSED, NAMED, Error, Missed, TopicMessage
 from processhub.keys import Key
 from processhub.queries import Filter
+from processhub.subscriptions import OnMissed
 from processhub_dispatch import Dispatcher, Lane, LazyClient
 from processhub_dispatch import Reply as Reply
 from processhub_session import envelope
@@ -33,8 +36,9 @@ class _Subscription:
     """Releases its lane when its iterator ends. An iterator that never started runs no `finally`, so
     collecting this object releases the lane, too."""
 
-    def __init__(self, lane: Lane, lanes: set[Lane]) -> None:
-        self.lane = lane
+    def __init__(self, lane: Lane, lanes: set[Lane], on_missed: OnMissed | None) -> None:
+        self.lane, self._on_missed = lane, on_missed
+        self.reports: collections.deque[Missed] = collections.deque()  # from the lane's thread
         lanes.add(lane)
         # The garbage collector may run while any lock is held; this way to start a thread takes none.
         self.end = weakref.finalize(self, _thread.start_new_thread, lane.close_later, (lanes.discard,))
@@ -51,6 +55,9 @@ class _Subscription:
                     if error.code not in ('overloaded', 'refused'):  # else late, or no node at present
                         raise
                     continue
+                while self._on_missed and self.reports:
+                    if inspect.isawaitable(outcome := self._on_missed(self.reports.popleft())):
+                        await outcome
                 if news is not None:
                     yield news
         finally:
@@ -130,13 +137,17 @@ class SharedClient:
     def stop(self, *children: str, timeout: float = 10.0) -> Reply:
         return self._cluster.give('stop', *children, timeout=timeout)
 
-    async def subscribe(self, *patterns: str, timeout: float = 5.0) -> AsyncIterator[TopicMessage]:
-        """What is published from now on, until this is closed. Threads use a processhub.Client for it."""
+    async def subscribe(self, *patterns: str, timeout: float = 5.0,
+                        on_missed: OnMissed | None = None) -> AsyncIterator[TopicMessage]:
+        """What is published from now on, until this is closed. Threads use a processhub.Client for it.
+        The task that iterates calls `on_missed`, which may be `async def`."""
         if self._closed:
             raise Error('stopped', CLOSED)
-        subscription = _Subscription(Lane(self._create), self._news)
+        subscription = _Subscription(Lane(self._create), self._news, on_missed)
+        reports = subscription.reports  # the lane must not keep the subscription alive
+        note = (lambda missed: reports.append(missed)) if on_missed else None  # a lane copies bound methods
         try:
-            await subscription.lane.give('subscribe', *patterns, timeout=timeout)
+            await subscription.lane.give('subscribe', *patterns, timeout=timeout, on_missed=note)
         except BaseException:
             subscription.end()
             raise

@@ -213,10 +213,16 @@ Result<void> Client::publish_raw(std::string_view topic, std::string_view messag
 }
 
 Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler handler, ms timeout) {
+  return subscribe(pattern, std::move(handler), MissedHandler(), timeout);
+}
+
+Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler handler,
+                                         MissedHandler on_missed, ms timeout) {
   if (!impl_) return runtime::MovedFrom();
   if (auto good = check_topic_pattern(pattern); !good) return good.error();
   if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
-  const auto id = impl_->engine().topics().add(std::string(pattern), std::move(handler));
+  const auto id =
+      impl_->engine().topics().add(std::string(pattern), std::move(handler), std::move(on_missed));
   const auto confirmed = impl_->subscribe(timeout).get();
   if (confirmed) return id;
   unsubscribe(id);

@@ -141,14 +141,24 @@ class PROCESSHUB_API Client {
                            PublishOptions options = {});
   /// Returns when a node has confirmed it: what is published from then on is delivered. The handler runs on
   /// the callback thread, in order. The subscription goes along to another node, which goes on with the
-  /// reliable messages where the last one stopped. What comes while 100,000 wait for handlers is dropped, and
-  /// shows as `missed`. Errors: invalid (the pattern), refused, timeout, stopped; then there is no
-  /// subscription.
+  /// reliable messages where the last one stopped. What comes while 100,000 or 64 MiB wait for handlers is
+  /// dropped, and shows as `missed`. Errors: invalid (the pattern), refused, timeout, stopped; then there is
+  /// no subscription.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler, ms timeout = kPatience);
   template <detail::RejectedTask<const TopicMessage&> F>
   void subscribe(std::string_view, F, ms = {}) {
     detail::reject_task<F, const TopicMessage&>();
+  }
+  /// `on_missed` gets a report of the publications that `handler` will never get, on the same thread.
+  using MissedHandler = std::function<void(const Missed&)>;
+  Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler, MissedHandler on_missed,
+                                   ms timeout = kPatience);
+  template <class F, std::invocable<const Missed&> G>
+  requires detail::RejectedTask<F, const TopicMessage&> || detail::RejectedTask<G, const Missed&>
+  void subscribe(std::string_view, F, G, ms = {}) {
+    detail::reject_task<F, const TopicMessage&>();
+    detail::reject_task<G, const Missed&>();
   }
   void unsubscribe(SubscriptionId subscription);
 

@@ -14,12 +14,6 @@ constexpr Duration kNoConnection = std::chrono::seconds(2);      // until that a
 constexpr Duration kDrainAgain = std::chrono::milliseconds(50);  // after its question has failed
 constexpr Duration kLostAgain = std::chrono::milliseconds(10);  // until a call whose node is lost is repeated
 
-/// A subscription as the oldest nodes take it: they refuse fields that they do not know.
-struct OnlyPatterns {
-  std::vector<std::string> patterns{};
-  PROCESSHUB_FIELDS(patterns)
-};
-
 bool is_too_old(const ClientSession& session, const ChildMessage& message) {
   return !session.takes_keys_and_queries() &&
          (message.key || message.kind() == MessageKind::keyed || message.kind() == MessageKind::find);
@@ -255,8 +249,7 @@ void ClientCore::take_replies(LinkId id) {
   auto& session = link.session;
   while (auto reply = session.take_call_reply()) on_call_reply(id, std::move(*reply));
   while (auto reply = session.take_reply()) on_admin_reply(std::move(*reply));
-  while (auto news = session.take_news())
-    if (link.tells_topics && heard_.take(*news, now_)) port_.on_news(std::move(*news));
+  take_news(link);
 }
 
 void ClientCore::on_call_reply(LinkId id, CallReply reply) {
@@ -291,6 +284,7 @@ void ClientCore::on_admin_reply(AdminReply reply) {
   told_.on_reply(reply);
   if (reply.request == subscribing_) {
     subscribing_ = 0;
+    for (const auto& loss : heard_.take_losses_of_move()) port_.on_missed(loss);
     const bool cannot_resume = static_cast<ErrorCode>(reply.code) == ErrorCode::no_such_message;
     if (cannot_resume && gateway_ != 0) subscribe(gateway_, ++last_number_);
   }
@@ -416,32 +410,6 @@ void ClientCore::connect(const std::string& endpoint) {
   // A node keeps each NodeId that it decodes for ever, and tells sessions apart by their nonces.
   const auto anonymous = NodeId::of("client", 1);
   links_.emplace(id, Link{endpoint, ClientSession(anonymous, port_.fresh_nonce(), one_node_), give_up});
-}
-
-/// A node that was left behind lacks the new patterns: what it tells would pass over their messages.
-bool ClientCore::subscribe(LinkId id, std::uint64_t number) {
-  subscribes_ = true;
-  for (auto& [other, link] : links_) link.tells_topics = other == id;
-  const auto args = port_.subscriptions(told_.knows_all(id, number));
-  heard_.want(args, now_);
-  auto wish = args.change ? encode(args) : encode(OnlyPatterns{args.patterns});
-  const bool sent = links_.at(id).session.request({number, "subscribe", std::move(wish)});
-  if (!sent) told_.forget();
-  return sent;
-}
-
-void ClientCore::subscribe_at_gateway() {
-  subscribing_ = 0;
-  if (gateway_ == 0) return;
-  const auto all = port_.subscriptions(false);
-  heard_.want(all, now_);
-  if (all.patterns.empty()) return;
-  subscribing_ = ++last_number_;
-  told_.forget();
-  told_.knows_all(gateway_, subscribing_);
-  auto& link = links_.at(gateway_);
-  link.tells_topics = true;
-  link.session.request({subscribing_, "subscribe", encode(heard_.resume(link.greeted))});
 }
 
 }  // namespace processhub::protocol

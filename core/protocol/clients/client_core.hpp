@@ -47,6 +47,8 @@ class ClientPort {
   virtual SubscribeArgs subscriptions(bool changes) = 0;
   /// Each once.
   virtual void on_news(TopicNews news) = 0;
+  /// Publications that on_news() will never get.
+  virtual void on_missed(const Missed& loss) = 0;
 };
 
 class ClientCore {
@@ -70,6 +72,8 @@ class ClientCore {
   Error failure() const { return addresses_.failure(); }
   /// Some message that gets no answer is not known to be at a node: close() would lose it without a word.
   bool has_unconfirmed() const;
+  /// Lets a node count the publications that this client has dropped. False: no node takes that at present.
+  bool send_drops(std::uint64_t count);
   /// Every request ends, and the nodes are told goodbye.
   void close(Time now);
 
@@ -123,6 +127,7 @@ class ClientCore {
   void on_members(const Bytes& body);
   void retire_links();
   void take_replies(LinkId id);
+  void take_news(Link& link);
   void on_call_reply(LinkId id, CallReply reply);
   void on_drain_reply(Open question, ErrorCode code);
   void on_admin_reply(AdminReply reply);

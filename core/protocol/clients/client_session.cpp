@@ -29,6 +29,7 @@ Bytes ClientSession::hello() const {
   h.self.id = self_;
   h.nonce = nonce_;
   h.one_node = one_node_;
+  h.reports_losses = true;
   Bytes frame;
   put_preamble(frame, FrameType::hello);
   Writer writer(frame);
@@ -77,6 +78,7 @@ void ClientSession::on_hello(Time now, std::string_view body) {
   if (h->longest_message > 0) longest_ = h->longest_message;
   has_store_ = offers_store(h->self.types);
   takes_keys_and_queries_ = knows_keys_and_views(h->self.types);
+  reports_losses_ = h->reports_losses;
   SessionLimits limits;
   limits.ring_bytes = kLargest;
   limits.max_message = kLargest;
@@ -99,10 +101,11 @@ void ClientSession::on_session_frame(Time now, std::string_view rest) {
   const bool good = session_->on_frame(now, *header, rest, [&](const Part& part) {
     if (part.kind == message_kind<Leaving>()) leaving_ = true;
     if (part.kind == message_kind<TopicNews>()) {
-      if (auto news = decode_body<TopicNews>(part.body)) news_.push_back(std::move(*news));
-      return;
-    }
-    if (part.kind == message_kind<CallReply>()) {
+      if (auto news = decode_body<TopicNews>(part.body)) news_.emplace_back(std::move(*news));
+    } else if (part.kind == message_kind<TopicReplay>()) {
+      if (auto replay = decode_body<TopicReplay>(part.body))
+        for (auto& gap : replay->lost) news_.emplace_back(std::move(gap));
+    } else if (part.kind == message_kind<CallReply>()) {
       if (auto reply = decode_body<CallReply>(part.body, part.owner))
         call_replies_.push_back(std::move(*reply));
     } else if (part.kind == message_kind<AdminReply>()) {
@@ -127,7 +130,7 @@ std::optional<CallReply> ClientSession::take_call_reply() {
   return reply;
 }
 
-std::optional<TopicNews> ClientSession::take_news() {
+std::optional<ClientSession::News> ClientSession::take_news() {
   if (news_.empty()) return std::nullopt;
   auto news = std::move(news_.front());
   news_.pop_front();

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/one_of.hpp"
 #include "core/protocol/links/link_session.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/time.hpp"
@@ -56,6 +57,8 @@ class ClientSession {
   /// Some of its cluster's children may be durable.
   bool has_store() const { return has_store_; }
   bool takes_keys_and_queries() const { return takes_keys_and_queries_; }
+  /// The node sends a TopicGap for each loss, and takes the verb `missed`.
+  bool reports_losses() const { return reports_losses_; }
 
   const NodeClock& clock() const { return clock_; }
 
@@ -73,7 +76,8 @@ class ClientSession {
   Time next_deadline() const;
   std::optional<AdminReply> take_reply();
   std::optional<CallReply> take_call_reply();
-  std::optional<TopicNews> take_news();
+  using News = OneOf<TopicNews, TopicGap>;
+  std::optional<News> take_news();
   /// The node has announced that it is leaving: it still answers, but wants its clients gone.
   bool leaving() const { return leaving_; }
   /// Everything that was sent has been acknowledged.
@@ -97,6 +101,7 @@ class ClientSession {
   std::uint64_t longest_ = ~std::uint64_t{0};
   bool has_store_ = false;
   bool takes_keys_and_queries_ = false;
+  bool reports_losses_ = false;
   bool leaving_ = false;
   Time hello_due_{};
   NodeClock clock_{};
@@ -104,7 +109,7 @@ class ClientSession {
   std::vector<AdminRequest> waiting_{};
   std::deque<AdminReply> replies_{};
   std::deque<CallReply> call_replies_{};
-  std::deque<TopicNews> news_{};
+  std::deque<News> news_{};
 };
 
 }  // namespace processhub::protocol

@@ -33,16 +33,48 @@ SubscribeArgs HeardTopics::resume(Time greeted) const {
   return args;
 }
 
-bool HeardTopics::take(TopicNews& news, Time now) {
-  auto& order = orders_[{news.publisher, news.reliable}];
-  if (news.order <= order) return false;
-  order = news.order;
+HeardTopics::Last& HeardTopics::last_of(NodeId publisher, bool reliable, const std::string& topic) {
   if (numbers_.size() >= kMostNumbers) numbers_.clear();
-  const auto last = std::exchange(numbers_[{news.publisher, news.reliable, news.topic}], {news.number, now});
-  if (last.number == 0 || news.number <= last.number) return true;
-  const auto gap = news.number - last.number - 1;
-  if (gap == 0 || is_wanted_since(news.topic, last.came)) news.missed = gap;
-  return true;
+  return numbers_[{publisher, reliable, topic}];
+}
+
+std::optional<std::uint64_t> HeardTopics::take(TopicNews& news, Time now) {
+  auto& order = orders_[{news.publisher, news.reliable}];
+  if (news.order <= order) return std::nullopt;
+  order = news.order;
+  const auto last = std::exchange(last_of(news.publisher, news.reliable, news.topic), {news.number, now});
+  if (last.number != 0 && news.number > last.number) {
+    const auto gap = news.number - last.number - 1;
+    if (gap == 0 || is_wanted_since(news.topic, last.came)) news.missed = gap;
+  }
+  return news.missed - std::min(news.missed, last.reported);
+}
+
+std::vector<Missed> HeardTopics::take(const TopicGap& gap) {
+  std::uint64_t had = 0;
+  if (gap.publisher && gap.upto != 0) {
+    auto& order = orders_[{gap.publisher, gap.reliable}];
+    had = std::exchange(order, std::max(order, gap.upto));
+  }
+  auto losses = gap.losses_after(had);
+  for (const auto& loss : losses)
+    if (loss.exact) last_of(loss.publisher, loss.reliable, loss.topic).reported += loss.count;
+  return losses;
+}
+
+/// An older node reports a loss only with a later publication. So its last losses are unknown to its
+/// successor, and it does not say what its own history lacks.
+void HeardTopics::move_to(bool reports_losses) {
+  const bool both_report = std::exchange(node_reports_losses_, reports_losses) && reports_losses;
+  may_lack_lossy_ = !since_.empty();
+  may_lack_reliable_ = may_lack_lossy_ && (may_lack_reliable_ || !both_report);
+}
+
+std::vector<Missed> HeardTopics::take_losses_of_move() {
+  std::vector<Missed> losses;
+  if (std::exchange(may_lack_lossy_, false)) losses.push_back({.reliable = false});
+  if (std::exchange(may_lack_reliable_, false)) losses.push_back({.reliable = true});
+  return losses;
 }
 
 /// What is published between two subscriptions is not missed.

@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "core/protocol/wire/messages.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
@@ -55,20 +57,34 @@ class HeardTopics {
   void want(const SubscribeArgs& args, Time now);
   /// For a node whose hello came at `greeted`: all patterns, and what is still owed of them.
   SubscribeArgs resume(Time greeted) const;
-  /// False: it came before. Else its `missed` is what this client has missed.
-  bool take(TopicNews& news, Time now);
+  /// Nothing: it came before. Otherwise its `missed` is set to what this client has missed, and the result is
+  /// the part of that which no gap has reported.
+  std::optional<std::uint64_t> take(TopicNews& news, Time now);
+  /// The part of the gap that is new to this client. The next node will not deliver it.
+  std::vector<Missed> take(const TopicGap& gap);
+
+  /// The client listens to a new session from now on. Before want().
+  void move_to(bool reports_losses);
+  /// What may have been lost between the sessions. It is due when the new one has the patterns: a subscriber
+  /// that then reloads its data misses nothing more.
+  std::vector<Missed> take_losses_of_move();
 
  private:
   struct Last {
     std::uint64_t number = 0;
     Time came{};
+    std::uint64_t reported = 0;  ///< by gaps, since then
   };
+  Last& last_of(NodeId publisher, bool reliable, const std::string& topic);
   bool is_wanted_since(const std::string& topic, Time then) const;
 
   std::map<std::string, Time> since_{};
   // The newest of each publisher, and under each topic; reliable ones for themselves.
   std::map<std::pair<NodeId, bool>, std::uint64_t> orders_{};
   std::map<std::tuple<NodeId, bool, std::string>, Last> numbers_{};
+  bool node_reports_losses_ = false;
+  bool may_lack_lossy_ = false;
+  bool may_lack_reliable_ = false;
 };
 
 }  // namespace processhub::protocol

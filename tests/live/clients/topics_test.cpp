@@ -159,6 +159,29 @@ TEST_CASE("topics: what waits for a client's handler is dropped with its subscri
   CHECK(ended.size() == 1);
 }
 
+TEST_CASE("topics: a client's requests end while its topic handler is blocked") {
+  const Promise<void> entered;
+  const Promise<void> released;
+  ProcessCluster cluster;
+  cluster.start(std::vector<std::string>{"a"});
+  auto client = connect_to(cluster, "a");
+  REQUIRE(client.subscribe("t", [&](const TopicMessage&) {
+    entered.complete({});
+    released.future().wait_for(live::patience(60s));
+  }));
+  REQUIRE(client.publish("t", Tick{1}).ok());
+  REQUIRE(entered.future().wait_for(live::patience(20s)));
+  const ChildSpec spec{.id = "c", .type = "counter", .metadata = {{"large", std::string(100'000, 'x')}}};
+  const auto succeeds = [](const auto& future) {
+    const auto answer = future.wait_for(live::patience(10s));
+    return answer && answer->ok();
+  };
+  CHECK(succeeds(client.ensure_child(spec)));
+  CHECK(succeeds(client.lookup("c")));
+  CHECK(succeeds(client.call_all<void>("c", Tick{1})));
+  released.complete({});
+}
+
 TEST_CASE("topics: a Python client publishes, and has each reliable message though its node is killed") {
   std::atomic<int> from_python{0};
   ProcessCluster cluster;

@@ -116,6 +116,7 @@ class LateClient final : protocol::ClientPort {
   void on_gateway(protocol::Gateway gateway) override { in_ = static_cast<bool>(gateway.node); }
   protocol::SubscribeArgs subscriptions(bool /*changes*/) override { return {}; }
   void on_news(protocol::TopicNews /*news*/) override {}
+  void on_missed(const Missed& /*loss*/) override {}
 
   FullNode& node_;
   protocol::ClientCore core_{NodeId::of("late", 1), {"tcp://127.0.0.1:1"}, *this};

@@ -28,8 +28,9 @@ from processhub.entity_keys import unescape_key as unescape_key  # noqa: F401
 from processhub.queries import ViewPage as ViewPage  # noqa: F401
 from processhub.queries import ViewRow as ViewRow  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401
+from processhub.topics import Missed as Missed
 
-Error.__module__ = __name__  # the name in tracebacks and pickles
+Error.__module__ = Missed.__module__ = __name__  # the names in tracebacks and pickles
 
 if TYPE_CHECKING:
     from processhub.client import *  # noqa: F401, F403

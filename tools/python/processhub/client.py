@@ -10,7 +10,8 @@ node, and to the next one when it dies, hangs or leaves. No request is handled t
 Every request ends no later than its timeout, with a value or an Error whose `delivered` is 'no', 'yes' or 'unknown'.
 """
 
-import collections
+import contextlib
+import inspect
 import os
 import re
 import secrets
@@ -25,7 +26,11 @@ from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error, _code_name
 from processhub.keys import KEY_REUSED, KEY_UNSUPPORTED, Key
 from processhub.queries import FIND, Filter, Query, ViewPage
-from processhub_session import CONTROL, DATA, Broken, Route, Session, envelope, pack, matches, unpack
+from processhub.subscriptions import MOST_NUMBERS as MOST_NUMBERS  # noqa: F401
+from processhub.subscriptions import OnMissed, Subscriptions
+from processhub.subscriptions import TopicMessage as TopicMessage
+from processhub_session import CONTROL, DATA, QUIET, Broken, Route, Session, envelope, pack, unpack
+from processhub_session import matches as matches  # noqa: F401
 from processhub_session import with_key
 from processhub_session import to_datetime as to_datetime  # noqa: F401
 
@@ -39,7 +44,7 @@ PATIENCE_WITH_SWEEPS = 2.0
 RETRY_PAUSE = 0.01
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
-MOST_NUMBERS = 100_000  # topics whose messages are counted
+DROPS_EVERY = 1.0  # seconds between the counts of dropped publications that a node gets
 CLOSED = 'this client is closed, or this process was forked: create a new client in this process'
 
 _END_OF_REASON = ':\x1f '
@@ -47,11 +52,6 @@ _KEY_REASONS = KEY_REUSED + _END_OF_REASON, KEY_UNSUPPORTED + _END_OF_REASON
 _call = struct.Struct('<BBBBIIQQ')
 _reply_token = struct.Struct('<2xQ')
 _number = struct.Struct('<QQQB')
-
-
-# What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node; `missed`: how many under
-# this topic were lost right before.
-TopicMessage = collections.namedtuple('TopicMessage', 'topic message body publisher number missed reliable')
 
 
 def _pack_message(body: Any) -> bytes:
@@ -139,11 +139,8 @@ class Client:
         self._caller, self._last_call, self._has_store = secrets.randbits(64), 0, False
         self._died: set[int] = set()  # incarnations of nodes that were lost with the present call
         self._unanswered: set[str] = set()  # children whose last message was a cast
-        self._patterns: dict[str, float] = {}  # since when each is wanted
-        self._told: set[str] | None = None  # what our node knows of them; None: it is told all
-        self._queue: Any = collections.deque()
-        self._orders: Any = {}
-        self._numbers: Any = {}
+        self._topics, self._drops_due, self._last_listened = Subscriptions(), 0.0, 0.0
+        self._told: set[str] | None = None  # the patterns that our node knows; None: it is told all
         self._why = ''  # why the last attempt to connect failed
         self._open(timeout)
 
@@ -162,6 +159,8 @@ class Client:
 
     def close(self) -> None:
         if os.getpid() == self._process:
+            with contextlib.suppress(Broken):
+                self._send_drops()
             self._drop()
             self._context.term()
 
@@ -225,32 +224,51 @@ class Client:
         """To all subscribers of a matching pattern; `message` names its type."""
         self.request('publish', timeout, topic=topic, message=message, body=_pack_message(body), reliable=reliable)
 
-    def subscribe(self, *patterns: str, timeout: float = 5.0) -> None:
-        """`*` is one token, `>` at the end one or more. What is published from now on comes out of next_message()."""
-        self._want(self._patterns.keys() | patterns, timeout)
+    def subscribe(self, *patterns: str, timeout: float = 5.0, on_missed: OnMissed | None = None) -> None:
+        """`*` is one token, `>` at the end one or more. What is published from now on comes out of next_message().
+        That also calls `on_missed` with a Missed for the publications of these patterns that are lost."""
+        if on_missed is not None and (not callable(on_missed) or inspect.iscoroutinefunction(on_missed)):
+            raise Error('invalid', 'on_missed must be a function, and not `async def`')
+        functions = {} if on_missed is None else dict.fromkeys(patterns, on_missed)
+        self._want(self._topics.since.keys() | patterns, timeout, functions)
 
     def unsubscribe(self, *patterns: str, timeout: float = 5.0) -> None:
-        self._want(self._patterns.keys() - patterns, timeout)
+        self._want(self._topics.since.keys() - patterns, timeout, {})
 
     def next_message(self, timeout: float = 5.0) -> TopicMessage | None:
         """A TopicMessage, or None if none comes in time. Goes on with another node when its own dies or leaves."""
         self._check_open()
         deadline = time.monotonic() + timeout
         while True:
-            try:
-                session = self._connected(deadline)
-                if time.monotonic() - session.last_used > KEEP_ALIVE:
-                    self._learn(deadline)
-                while session.news:
-                    if news := self._news(session.news.popleft()[1]):
-                        return news
-                session.pump(min(deadline, time.monotonic() + KEEP_ALIVE / 2))
-            except (Broken, Error):
-                self._drop()
-            if time.monotonic() >= deadline:
-                return None
+            self._listen(deadline)
+            if (news := self._topics.take()) or time.monotonic() >= deadline:
+                return news
 
-    def _want(self, patterns: set[str], timeout: float) -> None:
+    def _listen(self, deadline: float) -> None:
+        """Reading is faster than handling. So a backlog stays at the node, as far as the session allows."""
+        if self._topics.is_half_full() and self._session and time.monotonic() - self._last_listened < QUIET:
+            return
+        try:
+            session = self._connected(deadline)
+            if time.monotonic() - session.last_used > KEEP_ALIVE:
+                self._learn(deadline)
+            session.replies.clear()  # nobody waits for them
+            if not self._topics:
+                session.pump(min(deadline, time.monotonic() + KEEP_ALIVE / 2))
+        except (Broken, Error):
+            self._drop()
+        self._last_listened = time.monotonic()
+
+    def _send_drops(self) -> None:
+        """For the node's metrics and log."""
+        if self._topics.drops and self._session and self._session.reports_losses:
+            self._number += 1
+            self._drops_due = time.monotonic() + DROPS_EVERY
+            request = pack([self._number, 'missed', pack([self._topics.drops])])
+            if self._session.send(CONTROL, ADMIN_REQUEST, request, 0):
+                self._topics.drops = 0
+
+    def _want(self, patterns: set[str], timeout: float, on_missed: dict[str, OnMissed]) -> None:
         def request(number: int) -> bytes:  # by then our node may be another one, which knows less
             return pack([number, 'subscribe', self._wish(patterns)])
 
@@ -260,7 +278,7 @@ class Client:
         except Error:
             self._told = None
             raise
-        self._patterns = {pattern: self._patterns.get(pattern, asked) for pattern in patterns}
+        self._topics.want(patterns, asked, on_missed)
         self._note_told(answer)
 
     def _wish(self, patterns: set[str]) -> bytes:
@@ -271,36 +289,15 @@ class Client:
 
     def _resume(self, greeted: float, deadline: float) -> Any:
         """The next node goes on where the last one stopped. An old one refuses that, and begins now."""
-        ages = [int((greeted - since) * 1e6) for since in self._patterns.values()]
-        had = [[*who, order] for (who, reliable), order in self._orders.items() if reliable]
         try:
-            return self._quick('subscribe', pack([[*self._patterns], False, [], ages, had]), deadline)
+            return self._quick('subscribe', pack(self._topics.resume_arguments(greeted)), deadline)
         except Broken as why:
             if not isinstance(why.__cause__, Error) or why.__cause__.code != 'no_such_message':
                 raise
-        return self._quick('subscribe', self._wish(set(self._patterns)), deadline)
+        return self._quick('subscribe', self._wish(set(self._topics.since)), deadline)
 
     def _note_told(self, answer: Any) -> None:
-        self._told = set(self._patterns) if answer and answer.get('changes') else None
-
-    def _news(self, body: bytes) -> TopicMessage | None:
-        topic, message, content, number, order, reliable, publisher, missed = msgpack.unpackb(body, raw=True)[:8]
-        who, topic = (publisher[0].decode(), publisher[1]), topic.decode()
-        if order <= self._orders.get((who, reliable), 0):
-            return None  # two nodes told it
-        self._orders[who, reliable] = order
-        if len(self._numbers) >= MOST_NUMBERS:
-            self._numbers.clear()
-        last, then = self._numbers.get((who, reliable, topic), (0, 0.0))
-        self._numbers[who, reliable, topic] = number, time.monotonic()
-        if 0 < last < number and (number == last + 1 or self._is_wanted_since(topic, then)):
-            missed = number - last - 1
-        told = unpack(content) if content else None
-        return TopicMessage(topic, message.decode(), told, who, number, missed, reliable)
-
-    def _is_wanted_since(self, topic: str, then: float) -> bool:
-        """What is published between two subscriptions is not missed."""
-        return any(since <= then and matches(pattern, topic) for pattern, since in self._patterns.items())
+        self._told = set(self._topics.since) if answer and answer.get('changes') else None
 
     # -- the cluster
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Any:
@@ -424,6 +421,8 @@ class Client:
                 if time.monotonic() - self._session.last_used > IDLE_LIMIT:
                     self._learn(deadline)  # whether it still knows us; news that wait are read, too
                 self._session.pump(0)  # a connection that broke meanwhile shows here, before anything is sent
+                if time.monotonic() >= self._drops_due:
+                    self._send_drops()
                 if not self._session.leaving:
                     return self._session
                 self._sweep(min(deadline, time.monotonic() + PATIENCE_WITH_SWEEPS))
@@ -435,12 +434,13 @@ class Client:
                 try:
                     one = min(deadline, time.monotonic() + PATIENCE_WITH_ONE)
                     route = self._routes.setdefault(node, Route(node))
-                    self._session = Session(self._context, route, self._keys, self._queue, one)
+                    self._session = Session(self._context, route, self._keys, self._topics, one)
                     greeted = time.monotonic()
                     self._learn(deadline)
                     self._told, self._why = None, ''
-                    if self._patterns:
+                    if self._topics.since:
                         self._note_told(self._resume(greeted, deadline))
+                    self._topics.on_new_session(self._session.reports_losses)
                     return self._session
                 except Broken as broken:
                     if not self._why or time.monotonic() < deadline:  # one cut short says nothing

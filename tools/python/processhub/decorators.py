@@ -59,6 +59,7 @@ def handler(*, name: str | None = None, reads: bool = False, exclusive: bool = F
 def handler(method: Any = None, /, *, name: str | None = None, reads: bool = False, exclusive: bool = False,
             transactional: bool = False, reentrant: bool = False) -> Any:
     """Declares a method as the handler of a message. The message's fields are the method's parameters.
+    A handler whose only parameter is a `processhub.Missed` gets the reports of lost publications.
 
     `name`: of the message, if it differs from the method's.
     `reads`: the handler does not change the state, so a durable child saves nothing.

@@ -27,7 +27,7 @@ from processhub.testing_records import Crash as Crash
 from processhub.testing_records import Message as Message
 from processhub.testing_store import Store
 from processhub.times import EPOCH
-from processhub.topics import matches
+from processhub.topics import MISSED, Missed, MissedFields, concerns, matches
 from processhub.worker_type import types_by_name
 
 START = datetime(2030, 1, 1, tzinfo=timezone.utc)
@@ -153,6 +153,14 @@ class Node:
 
     def publish(self, topic: str, message: str, body: Any = None) -> None:
         self._publish(topic, Letter(message, self._encode(body)))
+        self.advance(0)
+
+    def report_missed(self, missed: Missed) -> None:
+        """Reports a loss to the subscribers that it concerns and that have a handler for it."""
+        for child in self._children.values():
+            is_concerned = any(concerns(missed, pattern) for pattern in child.object.patterns)
+            if is_concerned and MISSED in self._types[child.type].handlers:
+                self._deliver(child.id, Letter(MISSED, self._encode(MissedFields.of(missed))))
         self.advance(0)
 
     def advance(self, duration: Duration) -> None:

@@ -3,11 +3,12 @@
 import inspect
 from typing import Any, Callable, Iterable
 
-from processhub.binding import Fields, Misfit, MessageReaders, Readers, hints_of
+from processhub.binding import Fields, Misfit, MessageReaders, Readers, fields_of, hints_of
 from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, VIEW_MARK, HandlerOptions
 from processhub.encoding import encoder
 from processhub.schemas import schemas_of
 from processhub.state import StateType
+from processhub.topics import MISSED, Missed, MissedFields
 from processhub.views import ViewType
 
 SYNCHRONOUS_HOOKS = 'on_stop', 'may_move', 'merge_state'  # the node needs their outcome when the step ends
@@ -25,6 +26,12 @@ def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fiel
         raise TypeError(f'{where}: {error}') from None
 
 
+def _parameter_for_missed(method: Callable[..., Any]) -> str | None:
+    """The name of its only parameter, if that is a Missed."""
+    parameters = list(inspect.signature(method).parameters)[1:]
+    return parameters[0] if len(parameters) == 1 and hints_of(method).get(parameters[0]) is Missed else None
+
+
 class Handler:
     """One handler of a class, with its compiled parameters."""
 
@@ -39,7 +46,10 @@ class Handler:
         self.transactional = bool(options.transactional or by_class)
         self.function = getattr(cls, attribute)
         self.is_coroutine = _is_coroutine(self.function)
-        self.bind = _fields_of(readers, self.function, where).bind_encoded
+        self.bind: Callable[[bytes], dict[str, Any]] = _fields_of(readers, self.function, where).bind_encoded
+        if options.name in (None, MISSED) and (parameter := _parameter_for_missed(self.function)):
+            self.name, fields = MISSED, Fields(readers, *fields_of(MissedFields))
+            self.bind = lambda body: {parameter: MissedFields(**fields.bind_encoded(body)).missed()}
         if self.reads and self.is_coroutine:
             raise TypeError(f'{where}: a handler with reads=True cannot be `async def`')
         if inspect.isgeneratorfunction(self.function) or inspect.isasyncgenfunction(self.function):

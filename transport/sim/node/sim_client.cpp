@@ -68,8 +68,9 @@ void SimClient::publish(const protocol::PublishArgs& what) {
 void SimClient::subscribe(std::vector<std::string> patterns) {
   for (const auto id : std::exchange(subscriptions_, {})) topics().remove(id);
   for (auto& pattern : patterns)
-    subscriptions_.push_back(
-        topics().add(std::move(pattern), [this](const TopicMessage& message) { heard_.push_back(message); }));
+    subscriptions_.push_back(topics().add(
+        std::move(pattern), [this](const TopicMessage& message) { heard_.push_back(message); },
+        [this](const Missed& loss) { missed_.push_back(loss); }));
   static_cast<void>(
       tell({.kind = protocol::ClientRequest::Kind::subscribe, .deadline = now() + kCastPatience}));
 }

@@ -31,6 +31,7 @@ class SimClient final : public runtime::ClientDriver {
   /// Replaces its subscriptions.
   void subscribe(std::vector<std::string> patterns);
   const std::vector<TopicMessage>& heard() const { return heard_; }
+  const std::vector<Missed>& missed() const { return missed_; }
   NodeId gateway() const { return gateway_; }
   bool has_unconfirmed() const { return has_queued_requests() || core().has_unconfirmed(); }
 
@@ -57,6 +58,7 @@ class SimClient final : public runtime::ClientDriver {
   std::deque<protocol::Event> inbox_{};
   std::vector<SubscriptionId> subscriptions_{};
   std::vector<TopicMessage> heard_{};
+  std::vector<Missed> missed_{};
   NodeId gateway_{};
   bool turn_due_ = false;
   std::uint64_t alarm_ = 0;

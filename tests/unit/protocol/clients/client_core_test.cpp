@@ -29,6 +29,7 @@ struct SilentPort : ClientPort {
   void on_gateway(Gateway) override {}
   SubscribeArgs subscriptions(bool) override { return {}; }
   void on_news(TopicNews) override {}
+  void on_missed(const Missed&) override {}
 };
 
 }  // namespace

@@ -25,6 +25,34 @@ void on_thread_and_in_host(const std::function<void(HostedHub&)>& test, bool dur
   }
 }
 
+struct Reports {
+  using ph_answer = std::vector<ph::Missed>;
+  PROCESSHUB_FIELDS()
+};
+
+class Board : public ph::Worker {
+ public:
+  static void handlers(ph::Handlers<Board>& h) {
+    h.on<&Board::missed>();
+    h.on<&Board::reports>();
+  }
+
+ private:
+  void missed(const ph::Missed& loss) { reports_.push_back(loss); }
+  std::vector<ph::Missed> reports(const Reports&) { return reports_; }
+  std::vector<ph::Missed> reports_{};
+};
+
+[[maybe_unused]] const auto& kWithBoard = ph::test::hosted_types().add<Board>("board");
+
+TEST_CASE("hosts: a worker gets a report of lost publications") {
+  HostedHub node;
+  node.start({.id = "b", .type = "board"});
+  const ph::Missed loss{"prices", ph::NodeId::of("a", 7), 3, true, true};
+  REQUIRE(node.hub->cast("b", loss));
+  CHECK(node.ask("b", Reports{}) == std::vector{loss});
+}
+
 TEST_CASE("hosts: a failed transaction is undone, and a waiting handler neither sees it nor ends") {
   on_thread_and_in_host([](HostedHub& node) {
     CHECK(node.hub->call("one", Sell{1ms, true}, kPatience).get().error().reason == "declined");
