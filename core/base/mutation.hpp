@@ -89,6 +89,9 @@ enum class Mutation : std::uint8_t {
   registry_file_ends_children,  ///< an old child from a registry file displaces the running one
   keeps_stopped_rival,          ///< a node that has missed a stop removes the next child with that id
   inbox_waits_for_no_room,      ///< a doorbell evicts an entity, and leaves the room to the next call
+  mailbox_drops_in_silence,     ///< a subscriber is not notified of what its full mailbox has dropped
+  restart_drops_waiting,        ///< the publications in a mailbox end with its worker
+  joiner_owes_nothing,          ///< a node gets no publications from before it met their publisher
 };
 
 #ifdef PROCESSHUB_MUTATIONS

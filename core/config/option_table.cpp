@@ -105,6 +105,9 @@ const std::array kHubOptions{
            "sender and receiver both refuse a larger message", 1024},
     Option{"link_ring_bytes", &H::link_ring_bytes, Unit::bytes,
            "unacknowledged bytes that are buffered for each peer and lane", 1 << 20},
+    Option{"topic_buffer_bytes", &H::topic_buffer_bytes, Unit::bytes,
+           "publications that wait for one peer; from a quarter on, reliable ones of a Hub are refused",
+           1024},
     Option{"command_queue", &H::command_queue, Unit::count,
            "how many requests may wait for the event loop before callers get overloaded", 1},
 

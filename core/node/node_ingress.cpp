@@ -9,6 +9,7 @@
 #include "core/node/open_answers.hpp"
 #include "core/protocol/hub/event_budget.hpp"
 #include "core/protocol/messaging/direct_calls.hpp"
+#include "core/protocol/topics/publish_gate.hpp"
 #include "core/worker/durable/durable_life.hpp"
 
 namespace processhub::runtime {
@@ -192,6 +193,13 @@ Result<void> NodeIngress::tell(protocol::Event event) {
   Command command{std::move(event)};
   if (holds_alternative<event::DispatchEvent>(command.event)) return push_event(command, cost);
   return push(command, LoopTraffic::kNone, cost);
+}
+
+/// A durable worker's publication waits for its save, and cannot be refused then.
+Result<void> NodeIngress::publish(event::PublishTopic publication) {
+  if (const auto* gate = node_.core.publish_gate(); gate != nullptr && DurableLife::current() == nullptr)
+    if (auto admitted = gate->admit(publication.reliable); !admitted) return admitted;
+  return tell(std::move(publication));
 }
 
 Result<void> NodeIngress::push_event(Command& command, QueueCost cost) {

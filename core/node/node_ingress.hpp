@@ -25,6 +25,8 @@ class NodeIngress {
   void ask(protocol::Token token, protocol::Event event, Answer answer);
   /// An event that gets no answer.
   Result<void> tell(protocol::Event event);
+  /// For the program, which can be refused while another node is behind.
+  Result<void> publish(protocol::event::PublishTopic publication);
 
   // No limit applies to these two, because the core must receive them.
   /// From a worker's life cycle, from the store, or from the hub itself.

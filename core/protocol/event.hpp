@@ -41,10 +41,16 @@ struct ReplyRef {
 /// A message at a worker's mailbox.
 struct PostedMessage : ChildMessage {
   ReplyRef reply{};
-  Time until{};                                 ///< of a call: its deadline
-  CallNumberPtr number{};                       ///< of a message to a durable child
-  std::shared_ptr<const TopicMessage> topic{};  ///< of a cast that was published
+  Time until{};            ///< of a call: its deadline
+  CallNumberPtr number{};  ///< of a message to a durable child
+  /// Has the body in place of `body`, for all receivers of a publication. That of a broadcast has no topic.
+  std::shared_ptr<const TopicMessage> shared{};
 
+  std::string_view content() const { return shared ? shared->body : body; }
+  /// Null: it is no publication.
+  const TopicMessage* topic() const { return shared && !shared->topic.empty() ? shared.get() : nullptr; }
+  /// A publication or the report of a loss. It stays with the subscription, and is never routed by id.
+  bool is_for_subscriber() const { return topic() != nullptr || (!reply && kind() == MessageKind::missed); }
   bool is_suspect() const { return number && number->is_suspect; }
 };
 
@@ -185,11 +191,12 @@ struct SubscribeTopic {
   SubscriberKind kind = SubscriberKind::program;
   std::uint64_t key = 0;
   std::string pattern{};
+  bool wants_reports = false;  ///< of a worker: its class has a handler for Missed
 };
 struct UnsubscribeTopic {
   SubscriberKind kind = SubscriberKind::program;
   std::uint64_t key = 0;
-  std::string pattern{};  ///< empty: all of them
+  std::string pattern{};  ///< empty: all of a program
 };
 /// A queue outside the event loop has dropped publications. This is only for the operator.
 struct PublicationsDropped {
@@ -254,7 +261,7 @@ struct WorkerDown {
   Generation latest{};                            ///< … and by whom, if it is outdated
   bool in_retry = false;      ///< crashed: in a transaction or a reminder's retry; max_restarts ignores it
   bool undone = false;        ///< crashed or displaced: only to undo a transaction; that is no restart
-  bool is_uncounted = false;  ///< crashed: with a host in which another child may be to blame
+  bool is_uncounted = false;  ///< crashed: a caller, or another child in its host, may be to blame
   bool is_bystander = false;  ///< the same, and nothing points to this child
   std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state; null: none
   bool made_no_progress = false;         ///< an entity has ended itself or crashed before it handled anything
@@ -270,6 +277,8 @@ struct Undelivered {
   std::uint64_t serial = 0;
   Uid child{};
   PostedMessage message{};
+  bool is_dropped =
+      false;  ///< instead: the mailbox was full. Only a message for a subscriber comes back then
 };
 /// Answers on the data path.
 struct SendAnswers {

@@ -187,7 +187,7 @@ Result<void> Hub::publish_raw(std::string_view topic, std::string_view message, 
                               PublishOptions options) {
   if (!impl_) return runtime::MovedFrom();
   if (auto good = check_publication(topic, message, body); !good) return good;
-  return impl_->node().ingress().tell(
+  return impl_->node().ingress().publish(
       event::PublishTopic{std::string(topic), std::string(message), std::move(body), options.reliable});
 }
 Result<SubscriptionId> Hub::subscribe(std::string_view pattern, TopicHandler handler) {

@@ -91,14 +91,15 @@ bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, 
       continue;
     }
     const CellPtr cell = *found;
-    if (policy_ != Policy::drop_oldest) {
+    // A report that displaced a publication would cause the next report.
+    if (policy_ != Policy::drop_oldest || message.kind() == MessageKind::missed) {
       shard.unlock();
-      engine_.discard(cell->id(), message, full_);
+      engine_.drop_message(*cell, message, full_);
       return true;
     }
     auto dropped = make_room(*cell, message);
     admit(shard, cell, message, left);
-    for (auto& oldest : dropped.take_messages()) engine_.discard(cell->id(), oldest, full_);
+    for (auto& oldest : dropped.take_messages()) engine_.drop_message(*cell, oldest, full_);
     return true;
   }
 }
@@ -115,7 +116,7 @@ bool Admission::full(const WorkerCell& cell, const protocol::PostedMessage& mess
   if (activity == nullptr || (!activity->large_batch && !half_full(activity->inbox))) return false;
   if (cell.messages() >= most_messages_) return true;
   const auto waiting = (std::uint64_t{activity->inbox.weight()} + activity->turn.weight()) * 64;
-  return waiting >= most_bytes_ + (message.body.size() <= kSmallBody ? most_bytes_ / 8 : 0);
+  return waiting >= most_bytes_ + (message.content().size() <= kSmallBody ? most_bytes_ / 8 : 0);
 }
 
 /// A durable worker may take nothing for as long as its store is unavailable.

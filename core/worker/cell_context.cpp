@@ -208,8 +208,9 @@ void CellContext::subscribe(std::string_view pattern) {
           "the entity '" + id() + "' subscribes to '" + std::string(pattern) +
               "', but an entity misses publications while it is dormant or moves, also reliable ones: let "
               "the publisher send() to it, or subscribe in a child that forwards with send()");
-    node.on_event(
-        protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
+    node.on_event(protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_,
+                                                  std::string(pattern),
+                                                  setup().worker_class->find(Missed::ph_name) != nullptr});
   });
 }
 

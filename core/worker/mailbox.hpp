@@ -80,7 +80,7 @@ struct MailItem {
 inline std::uint32_t weight_of(const protocol::PostedMessage& message) {
   constexpr std::size_t kUnit = 64;
   constexpr std::size_t kItself = sizeof(MailItem) / kUnit + 1;
-  return static_cast<std::uint32_t>(kItself + (message.body.size() + message.message.size()) / kUnit);
+  return static_cast<std::uint32_t>(kItself + (message.content().size() + message.message.size()) / kUnit);
 }
 
 /// A singly linked queue: two words when empty, constant-time splice.
@@ -267,7 +267,7 @@ class MailStock {
     if (!message || message->body.capacity() > kSmallBody) {
       item.work = TimerFired{};
     } else {
-      message->topic = nullptr;
+      message->shared = nullptr;
     }
   }
   /// Takes what fits and leaves the rest; only emptied items.

@@ -177,6 +177,13 @@ void WorkerEngine::close_gates() {
   wake_waiting_senders();
 }
 
+/// A report is no dead letter, because the subscription posts it again.
+void WorkerEngine::drop_message(const WorkerCell& cell, protocol::PostedMessage& message, const Error& why) {
+  if (!message.is_for_subscriber()) return discard(cell.id(), message, why);
+  if (message.topic() != nullptr) discard(cell.id(), message, why);
+  notify(protocol::event::Undelivered{cell.serial(), cell.spec_record().uid, std::move(message), true});
+}
+
 // -- what is no message
 
 bool WorkerEngine::enqueue(const CellPtr& cell, InnerWork&& work) {

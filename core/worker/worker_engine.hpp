@@ -80,6 +80,8 @@ class WorkerEngine final : public WorkerServices, public std::enable_shared_from
     return loop_thread_.load(std::memory_order_relaxed) == std::this_thread::get_id();
   }
   std::function<void(Result<Bytes>)> answer_to(std::uint64_t serial, std::uint64_t continuation) override;
+  /// Like discard(), but a subscription also learns of its loss.
+  void drop_message(const WorkerCell& cell, protocol::PostedMessage& message, const Error& why);
   CellPtr find(std::uint64_t serial) { return table_.find(serial); }
 
   /// Makes the cell `queued`, releases the lock, and schedules a turn.

@@ -334,7 +334,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
   if (handler == nullptr) handler = builtin_handler(*cell_, message);
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
-  const bool is_call = !message.topic && wants_answer(message);
+  const bool is_call = !message.shared && wants_answer(message);
   if (cell_->durable() != nullptr) {
     if (message.kind() == MessageKind::answer)
       return engine_.discard(cell_->id(), message, reserved_message(kAnswerMessage)), true;
@@ -354,7 +354,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   std::optional<TraceScope> scope;
   if (message.trace || present_trace()) [[unlikely]]
     scope.emplace(measured.timing ? measured.timing->trace : Trace());
-  Delivery delivery{message.message, message.body, message.named_reply, nullptr};
+  Delivery delivery{message.message, message.content(), message.named_reply, nullptr};
   if (is_call) return handle_call(message, delivery, handler, measured);
   if (handler != nullptr && handler->answers_later) {
     delivery.reply =
@@ -363,10 +363,10 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   }
   if (mutated(Mutation::handles_mail_twice)) invoke("a handler", message, handler, delivery, false, [] {});
   const bool fine = invoke("a handler", message, handler, delivery, false, [&] {
-    if (message.topic) cell_->set_topic(message.topic);
+    if (message.topic() != nullptr) cell_->set_topic(message.shared);
   });
   if (delivery.refused) report_failure(*cell_, HandlerRun::Way::cast, message.message, *delivery.refused);
-  if (message.topic) cell_->set_topic(nullptr);
+  if (message.topic() != nullptr) cell_->set_topic(nullptr);
   if (!fine && give_back(message, nullptr)) return false;
   end_cast(measured, handler, fine, delivery.refused);
   return fine;

@@ -132,19 +132,19 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   durable.begin(run);
   running_code.handler = run.number;
   const bool answers = run.ends_with_answer();
-  Delivery delivery{message.message, message.body, message.named_reply, nullptr};
+  Delivery delivery{message.message, message.content(), message.named_reply, nullptr};
   delivery.outcome_only = !caller && !run.reply_to;
   if (answers) delivery.reply = durable.reply_of(run);
   if (!caller && run.handler != nullptr && answers)
     delivery.reply =
         std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, std::move(delivery.reply));
-  if (message.topic) cell_->set_topic(message.topic);
+  if (message.topic() != nullptr) cell_->set_topic(message.shared);
   const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
   const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {
     if (durable.behind()) cell_->catch_up();
     if (takes_snapshot) durable.take_snapshot(cell_->record(), cell_->coroutines());
   });
-  if (message.topic) cell_->set_topic(nullptr);
+  if (message.topic() != nullptr) cell_->set_topic(nullptr);
   if (delivery.refused) report_failure(*cell_, run.way, message.message, *delivery.refused);
   if (fine && delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   if (fine && !answers)

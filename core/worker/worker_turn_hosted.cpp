@@ -59,8 +59,8 @@ bool WorkerTurn::run_hosted(MailItem& first) {
   if (!cell_->given_up()) return fine;
   ahead.append(cell_->turn().unload_batch());  // it may have been given up just before they were put back
   for (auto& message : ahead.take_messages())
-    engine_.discard(cell_->id(), message,
-                    {ErrorCode::unknown, cell_->describe() + " was stopped in a long handler"});
+    engine_.drop_message(*cell_, message,
+                         {ErrorCode::unknown, cell_->describe() + " was stopped in a long handler"});
   return fine;
 }
 

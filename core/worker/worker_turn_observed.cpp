@@ -21,10 +21,10 @@ Trace trace_in_handler(const protocol::PostedMessage& message) {
 /// Shows the message to whoever watches, and logs it if it has a trace.
 void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
   if (auto* tap = engine_.options().tap; tap != nullptr && !engine_.closing() && tap->open()) {
-    const auto kind = message.topic ? "topic" : wants_answer(message) ? "call" : "cast";
-    const auto topic = message.topic ? std::string_view(message.topic->topic) : std::string_view();
+    const auto kind = message.topic() != nullptr ? "topic" : wants_answer(message) ? "call" : "cast";
+    const auto topic = message.shared ? std::string_view(message.shared->topic) : std::string_view();
     tap->note({protocol::Hop::handled, kind, message.reply.origin, cell_->id(), message.message, topic,
-               message.reply.token, message.body, message.trace.get()});
+               message.reply.token, message.content(), message.trace.get()});
   }
   if (message.trace)
     engine_.report(protocol::LogLevel::debug,

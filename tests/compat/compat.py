@@ -6,6 +6,7 @@ and no sum is wrong. On the way both versions of hubctl ask nodes of both: no fi
 missing. The ledger program of OLD writes all the time, and finds each entry once and in order.
 The Python client of OLD asks each node. The demo of OLD runs on new nodes, with its files and its program.
 The clients of NEW subscribe at an old node, and go on at the next one.
+Nodes and Python clients of both exchange publications, also a node that joins later, and a subscriber moves.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
 It shares and upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
@@ -309,6 +310,48 @@ def subscribe_at_old_nodes(cluster, old, new):
     print('new clients subscribe at old nodes')
 
 
+def listen(cluster, name, programs):
+    script = Path(__file__).resolve().parents[1] / 'live' / 'clients' / 'python_listener.py'
+    listener = subprocess.Popen([sys.executable, '-B', script, cluster.endpoints[name],
+                                 sources_of(programs) / 'tools' / 'python'], stdout=subprocess.PIPE, text=True)
+    check('a client subscribes', listener.stdout.readline() == 'subscribed\n')
+    return listener
+
+
+def exchange_publications(cluster, old, new):
+    """Each version publishes for a node of the other, which joins after the first publications."""
+    plugins = {old: cluster.folder / 'liblisteners.so', new: new / 'liblisteners.so'}
+    subprocess.run(['g++', '-std=c++20', '-shared', '-fPIC', sources_of(new) / 'tests/plugins/listeners.cpp',
+                    '-o', plugins[old], f'-I{sources_of(old)}/core/include', '-DWITHOUT_REPORTS',
+                    '-DMSGPACK_NO_BOOST', f'-L{old}', '-lprocesshub'], check=True)
+    first = cluster.endpoints['a']
+    for publisher, joiner in (old, new), (new, old):
+        cluster.start('a', publisher, '--plugin', plugins[publisher])
+        with processhub.Client(first) as client:
+            client.publish('ticks.x', 'tick', [0, ''], reliable=True)
+            time.sleep(0.2)  # a node is owed what is published just before its start
+            cluster.start('b', joiner, '--plugin', plugins[joiner])
+            listeners = [listen(cluster, name, programs) for name in 'ab' for programs in (old, new)]
+            check('a subscriber starts', run(new, first, 'start', 'l', '--type', 'listener').returncode == 0)
+            for number in range(1, 201):
+                client.publish('ticks.x', 'tick', [number, ''], reliable=True)
+                if number % 50 == 0:
+                    moved = run(new, first, 'migrate', 'l', 'ab'[number // 50 % 2])
+                    check(f'it moves: {moved.stderr}', moved.returncode == 0)
+            client.publish('end', 'tick', [0, ''], reliable=True)
+            for listener in listeners:
+                said = listener.communicate(timeout=60)[0]
+                check(f'a client has each publication once: {said}', said == '200 0 0 0\n')
+            deadline = time.monotonic() + 20
+            while (tally := client.call('l', 'count', {}))['last'] < 200 and time.monotonic() < deadline:
+                time.sleep(0.1)
+            check(f'the worker has each once: {tally}', (tally['delivered'], tally['disordered']) == (200, 0))
+            check('it stops', run(new, first, 'stop', 'l').returncode == 0)
+        for name in 'ba':
+            cluster.stop(name)
+    print('old and new nodes and clients exchange publications')
+
+
 def crash_beside_old_node(cluster, old, new):
     """The old node, c, cannot take the report, but shares the child's failure. It would die of the child."""
     faulty = cluster.folder / 'libfaulty.so'
@@ -385,6 +428,8 @@ def main():
                 upgrade_store(cluster, old, new, store)
         refuse_keys(cluster, old, new)
         crash_beside_old_node(cluster, old, new)
+        if (sources_of(old) / 'core/protocol/topics/topic_backlog.hpp').exists():
+            exchange_publications(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
         subscribe_at_old_nodes(cluster, old, new)

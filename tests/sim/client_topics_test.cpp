@@ -133,6 +133,7 @@ TEST_CASE("client topics: what no node keeps any more shows as missed") {
   world.publish("c", "x", "last");
   world.cluster.run_for(10s);
   CHECK(world.heard_of("c") == "first (1 missed) last ");
+  CHECK(world.client->missed().back() == Missed{{}, world.client->heard().back().publisher, 2, true, false});
 }
 
 TEST_CASE("client topics: what is published between two subscriptions is not missed") {

@@ -1,5 +1,4 @@
-// Topics on a network that loses: reliable ones arrive all the same, once and in order; of the others it is
-// known how many are missing.
+// Publications arrive once and in order, on a network that loses frames and at workers that move.
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -66,8 +65,7 @@ constexpr int kMessages = 300;
 
 }  // namespace
 
-TEST_CASE(
-    "topics: reliable ones arrive once and in order on a network that loses a fifth of all publications") {
+TEST_CASE("topics: reliable ones arrive once and in order on a network that loses frames") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);
     World world(seed);
@@ -91,7 +89,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("topics: of those that may be lost, order is kept and every gap is counted") {
+TEST_CASE("topics: lossy ones arrive in order too, as long as the buffers have room") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);
     World world(seed);
@@ -116,8 +114,7 @@ TEST_CASE("topics: of those that may be lost, order is kept and every gap is cou
       accounted += 1 + m.missed;
     }
     CHECK(accounted == kMessages + 1);
-    CHECK(world.at("b", false).size() < kMessages);
-    CHECK(world.cluster.node("b").stats().topics_missed > 0);
+    CHECK(world.cluster.node("b").stats().topics_missed == 0);
   }
 }
 
@@ -142,35 +139,6 @@ TEST_CASE(
   REQUIRE(world.at("b", true).size() == 40);
   CHECK(world.at("b", true).back().body == "40");
   CHECK(world.at("c", true).size() == 40);
-}
-
-TEST_CASE("topics: of reliable ones that nobody keeps any more it is told how many are missing") {
-  World world(4);
-  world.subscribe("b", "news.>");
-  world.publish("a", "news.x", 1, true);
-  world.cluster.run_for(100ms);
-  REQUIRE(world.at("b", true).size() == 1);
-  // More than the 8 MiB that stay with the publisher, while no publication arrives.
-  world.cluster.faults().pub_loss = 1;
-  constexpr std::uint64_t kAll = 300;
-  for (std::uint64_t i = 2; i <= kAll; ++i) {
-    world.cluster.node("a").submit(event::PublishTopic{"news.x", "m", Bytes(64 << 10, 'x'), true});
-    if (i % 10 == 0) world.cluster.run_for(10ms);
-  }
-  world.cluster.faults().pub_loss = 0;
-  world.cluster.run_for(20s);
-  const auto got = world.at("b", true);
-  std::uint64_t accounted = 0;
-  std::size_t gaps = 0;
-  for (const auto& m : got) {
-    accounted += 1 + m.missed;
-    gaps += m.missed > 0 ? 1 : 0;
-    CHECK(m.number == accounted);
-  }
-  CHECK(accounted == kAll);
-  CHECK(gaps == 1);
-  CHECK(got.size() > 100);  // what was still there
-  CHECK(world.cluster.node("b").stats().topics_missed == kAll - got.size());
 }
 
 namespace {

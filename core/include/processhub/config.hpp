@@ -167,6 +167,8 @@ struct HubConfig {
   std::string registry_file{};
   ms gateway_stream_age{0};  ///< an event stream ends at this age, and its reader reconnects; 0: never
 
+  std::uint64_t topic_buffer_bytes = 256ULL << 20;  ///< publications that wait for one other node
+
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
   /// The same from the text of such a file.

@@ -99,10 +99,13 @@ class Pending {
 class Subscription {
  public:
   const std::vector<TopicMessage>& messages() const { return *messages_; }
+  /// The reports of its losses.
+  const std::vector<Missed>& missed() const { return *missed_; }
 
  private:
   friend class Cluster;
   std::shared_ptr<std::vector<TopicMessage>> messages_ = std::make_shared<std::vector<TopicMessage>>();
+  std::shared_ptr<std::vector<Missed>> missed_ = std::make_shared<std::vector<Missed>>();
 };
 
 class PROCESSHUB_API Cluster {

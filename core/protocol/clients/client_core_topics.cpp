@@ -15,11 +15,6 @@ struct OnlyPatterns {
   PROCESSHUB_FIELDS(patterns)
 };
 
-struct MissedArgs {
-  std::uint64_t count = 0;
-  PROCESSHUB_FIELDS(count)
-};
-
 }  // namespace
 
 /// A node that was left behind lacks the new patterns: what it tells would pass over their messages.

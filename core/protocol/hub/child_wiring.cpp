@@ -45,7 +45,7 @@ void ChildWiring::on_child_changed(Child& child) {
   pass_on_place(child);
 }
 
-/// What it had of reliable messages follows it: on the way there it may have changed owners.
+/// Its place in the topics follows it: on the way there it may have changed owners.
 void ChildWiring::pass_on_place(const Child& child) {
   if (!hub_.topics.workers().keeps_place_of(child.uid) || !child.spec) return;
   if (const auto* local = hub_.supervisor.find(child.uid); local != nullptr && !local->follows()) return;
@@ -85,14 +85,14 @@ void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage>
   if (removed && child.stop_reason == StopReason::user && !child.is_entity())
     hub_.ctx.note(LogPart::children, LogLevel::info, "ended", child.spec->spec.id);
   hub_.handover.forget(child.uid);
-  hub_.topics.workers().on_gone(child.uid, removed ? NodeId() : next_place(*known));
+  hub_.topics.workers().on_gone(child, removed ? NodeId() : next_place(*known));
   hub_.restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
   hub_.placement.on_ended(child.uid, child.spec->spec.id, !removed);
   if (!removed) hub_.placement.enqueue(*known);  // one that was only prepared has no row that changes
   const bool durable = child.spec->spec.kind->durable;
   // Passed on they are casts, and whoever goes on may have had them as publications.
   if (durable || child.stop_reason == StopReason::conflict)
-    std::erase_if(leftovers, [](const PostedMessage& message) { return message.topic != nullptr; });
+    std::erase_if(leftovers, [](const PostedMessage& message) { return message.topic() != nullptr; });
   if (leftovers.empty()) return;
   const bool has_heir = child.is_entity() || (durable && hub_.statics.is_wanted(child.spec->spec.id));
   hub_.calls.reroute(std::move(leftovers), child.spec->spec.id, removed && !has_heir);

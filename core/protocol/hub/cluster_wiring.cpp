@@ -13,7 +13,7 @@ void ClusterWiring::on_session_up(NodeId peer) {
   hub_.membership.on_session_up(peer);
   hub_.option_change.on_session_up(peer);
   hub_.registry_sync.on_session_up(peer);
-  hub_.topics.on_session_up(peer);
+  hub_.topics.sender().on_session_up(peer);
   hub_.followers.on_session_up(peer);
   hub_.calls.on_session_up(peer);
   hub_.ctx.housekeeping.request();  // any frame can complete a handshake

@@ -43,6 +43,7 @@ class ClusterWiring final : public ClusterEvents {
   void on_client_call(std::uint64_t client, CallRequest&& request) override {
     hub_.calls.on_client(client, std::move(request));
   }
+  void on_client_gone(std::uint64_t client) override { hub_.topics.clients().on_gone(client); }
   MemberRecord self_record() override { return hub_.membership.self_record(); }
   std::uint64_t options_rank() override { return hub_.option_change.rank(); }
   bool on_other_options(NodeId node, const std::string& options, std::uint64_t rank) override {

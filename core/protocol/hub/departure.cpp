@@ -41,9 +41,11 @@ void Departure::on(const event::LeaveCluster& e) {
   if (!must_join_first()) membership_.set_status(MemberStatus::leaving);
 }
 
-/// A client may have chosen this node for its messages, and only a member can forward them.
+/// A client may have chosen this node for its messages, and only a member can forward them. The same holds
+/// for reliable publications.
 bool Departure::must_join_first() const {
-  return !membership_.joined() && !links_.clients().all_gone() && ctx_.now < until_;
+  return !membership_.joined() && (!links_.clients().all_gone() || topics_.sender().owes_strangers()) &&
+         ctx_.now < until_;
 }
 
 void Departure::terminate(const std::string& why) {
@@ -124,15 +126,18 @@ bool Departure::said_farewell() {
   constexpr Duration kPatience = std::chrono::seconds(3);  // with nodes that do not know this message
   if (farewell_until_ == kNever) {
     farewell_until_ = ctx_.now + kPatience;
+    if (!membership_.up_peers().empty()) topics_.sender().close_gate();
     for (auto peer : membership_.up_peers()) {
       topics_.sender().tell_mark(peer);
       if (links_.send(peer, Lane::control, Farewell{})) farewells_.insert(peer);
     }
   }
+  if (topics_.sender().is_sending()) farewell_until_ = ctx_.now + kPatience;
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = rest_ends_ || calls_.open_calls().size() == 0 || membership_.up_peers().empty();
-  const bool has_sent_all =
-      links_.data_idle() && !topics_.workers().has_places_to_tell() && !topics_.workers().awaits_places();
+  const bool has_sent_all = links_.data_idle() && !topics_.sender().has_unsent() &&
+                            !topics_.sender().owes_strangers() && !topics_.workers().has_places_to_tell() &&
+                            !topics_.workers().has_unsent_places();
   return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
 }
@@ -144,7 +149,7 @@ void Departure::on(NodeId from, const Farewell& m) {
   answer_farewells();
 }
 
-/// Only its publisher can be asked for a reliable message, so that has to stay until all are here.
+/// A publisher has to stay until all its publications are here.
 void Departure::answer_farewells() {
   if (topics_.workers().has_places_to_tell()) return;  // maybe to a leaver, which must pass them on
   std::erase_if(leavers_, [this](NodeId leaver) {
@@ -162,6 +167,7 @@ void Departure::say_leave() {
   registry_sync_.flush_rows();
   quorum_.leave();
   links_.clients().close();
+  for (const auto peer : membership_.up_peers()) topics_.sender().tell_mark(peer);
   membership_.say_leave(registry_sync_.own_version());
   for (auto& line : ctx_.tally.take_all(ctx_.now))
     ctx_.emit(std::move(line));  // nobody would tell them later

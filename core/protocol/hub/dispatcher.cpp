@@ -106,7 +106,8 @@ void Dispatcher::on(event::WorkerFrozen& e) {
   std::erase_if(*hub_.ctx.fx, [&](Effect& one) {
     follows_batch = follows_batch || holds_alternative<effect::PostMessages>(one);
     auto* post = get_if<effect::Post>(&one);
-    if (post == nullptr || post->serial != e.serial || (follows_batch && !post->message.topic)) return false;
+    if (post == nullptr || post->serial != e.serial || (follows_batch && !post->message.is_for_subscriber()))
+      return false;
     unposted.push_back({post->serial, post->child, std::move(post->message)});
     return true;
   });
@@ -116,12 +117,7 @@ void Dispatcher::on(event::WorkerFrozen& e) {
 }
 
 void Dispatcher::on(event::Undelivered& e) {
-  if (!e.message.topic) return hub_.supervisor.on(e);
-  hub_.topics.workers().on_undelivered(e);
-}
-
-void Dispatcher::on(event::SubscribeTopic& e) {
-  hub_.topics.on(e, e.kind == SubscriberKind::worker ? hub_.supervisor.find_serial(e.key) : nullptr);
+  if (!hub_.topics.workers().on_undelivered(e)) hub_.supervisor.on(e);
 }
 
 void Dispatcher::on(event::RestartChild& e) {
@@ -190,7 +186,7 @@ void Dispatcher::take_publication(std::string_view in, NodeId by) {
     hub_.membership.on_published(*from);
     hub_.hearing.on_published(*from, header->seq);
   }
-  // Seen before, or a repair was quicker. That brings all but topics, which have numbers of their own.
+  // Seen before, or a repair was quicker. That brings all but an older node's topics.
   const bool only_topics = !hub_.publications.received(*from, header->seq);
   std::vector<Message> messages;
   bool wants_ack = false;

@@ -54,7 +54,7 @@ class Dispatcher {
   void on(event::SendAnswers& e) { hub_.data_path.on(e); }
   void on(event::Broadcast& e) { hub_.calls.on(std::move(e)); }
   void on(event::PublishTopic& e) { hub_.topics.on(std::move(e)); }
-  void on(event::SubscribeTopic& e);
+  void on(event::SubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::UnsubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::PublicationsDropped& e) { hub_.topics.on(e); }
   void on(event::AskTopicPosition& e) { hub_.topics.history().on(e, hub_.membership); }
@@ -163,10 +163,10 @@ class Dispatcher {
   void on(NodeId from, TopicMark& m) { hub_.topics.receiver().on(from, m); }
   void on(NodeId from, TopicAsk& m) { hub_.topics.sender().on(from, m); }
   void on(NodeId from, TopicReplay& m) { hub_.topics.receiver().on(from, std::move(m)); }
-  void on(NodeId, TopicPlace& m) {
-    hub_.topics.workers().on(m, hub_.supervisor.find(m.uid),
-                             [this](NodeId node) { return hub_.membership.is_up(node); });
-    if (const auto* child = hub_.registry.find(m.uid)) children_.pass_on_place(*child);
+  void on(NodeId from, TopicPlace& m) {
+    const auto uid = m.uid ? m.uid : m.owner;
+    hub_.topics.workers().on(from, std::move(m));
+    if (const auto* child = hub_.registry.find(uid)) children_.pass_on_place(*child);
   }
 
   Parts& hub_;

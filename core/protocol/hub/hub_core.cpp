@@ -171,6 +171,7 @@ bool HubCore::kept_house() const { return hub_.ctx.housekeeping.is_active(); }
 
 void HubCore::flush(Time now, Effects& fx) {
   begin(now, fx);
+  hub_.topics.flush();
   if (!kept_house()) return hub_.links.flush();
   control_deadline_.reset();
   hub_.placement.flush();
@@ -198,6 +199,7 @@ std::optional<RegistryUpdate> HubCore::take_registry_update(bool is_last) {
 
 DirectCalls& HubCore::direct_calls() { return hub_.calls.open_calls().direct(); }
 EventBudget* HubCore::event_budget() { return &hub_.own.commands.event_budget(); }
+const PublishGate* HubCore::publish_gate() { return &hub_.topics.sender().gate(); }
 Time HubCore::direct_deadline() const { return hub_.calls.open_calls().direct_deadline(); }
 std::vector<CallAnswer> HubCore::abandon_calls() { return hub_.calls.open_calls().abandon_all(); }
 

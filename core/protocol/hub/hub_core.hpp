@@ -31,6 +31,7 @@ namespace processhub::protocol {
 
 class DirectCalls;
 class EventBudget;
+class PublishGate;
 class TapSink;
 struct Meters;
 struct Parts;
@@ -63,6 +64,8 @@ class Core {
   virtual DirectCalls& direct_calls() = 0;
   /// Any thread may use it. Null: events have no limit.
   virtual EventBudget* event_budget() { return nullptr; }
+  /// Any thread may use it. Null: no publication is refused.
+  virtual const PublishGate* publish_gate() { return nullptr; }
   /// The part of next_deadline() that other threads lower.
   virtual Time direct_deadline() const = 0;
   /// For a node that shuts down, instead of run(): ends the calls that have timed out. Returns the next
@@ -100,6 +103,7 @@ class HubCore final : public Core {
   void set_tap(TapSink* tap) override;
   DirectCalls& direct_calls() override;
   EventBudget* event_budget() override;
+  const PublishGate* publish_gate() override;
   Time direct_deadline() const override;
   Time expire_calls(Time now, Effects& fx) override;
   void end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& fx) override;

@@ -42,7 +42,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       calls(ctx, registry, links, membership, supervisor, placement, durables, activations),
       data_path(ctx, links, calls),
       store_poll(ctx, registry, membership, placement, durables, activations, calls),
-      topics(ctx, publications, links),
+      topics(ctx, links, membership, supervisor),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),
       families(ctx, registry, requests, durables),

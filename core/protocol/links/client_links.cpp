@@ -47,8 +47,8 @@ void ClientLinks::on_hello(RouteId route, const PrincipalPtr& who, const Hello& 
   if (!make_room(h)) return refuse_one_too_many(route, h);
   auto nonce = handshake_.fresh_nonce();
   auto id = session_id(nonce, h.nonce, ctx_.self().hash(), h.self.id.hash());
-  clients_.try_emplace(id,
-                       Client{route, LinkSession(id, handshake_.limits()), ctx_.now, ctx_.now, false, who});
+  clients_.try_emplace(id, Client{route, LinkSession(id, handshake_.limits()), ctx_.now, ctx_.now, false, who,
+                                  h.reports_losses});
   auto answer = handshake_.own_hello();
   answer.nonce = nonce;
   answer.clock = ctx_.now;
@@ -84,7 +84,7 @@ bool ClientLinks::make_room(const Hello& newcomer) {
     return a.second.last_heard < b.second.last_heard;
   });
   if (ctx_.now - idle->second.last_heard >= kQuietClient) {
-    clients_.erase(idle);
+    on_goodbye(idle->first);
     return true;
   }
   return newcomer.one_node && clients_.size() < kMaxClients + kPlacesOfTools;
@@ -113,7 +113,7 @@ bool ClientLinks::on_frame(const Principal& sender, const SessionHeader& header,
     if (rest_of_parts.size() != parts.size()) found->second.calls = true;
     return rest_of_parts;
   };
-  if (!client.session.on_frame(ctx_.now, header, rest, deliver, skim)) clients_.erase(found);
+  if (!client.session.on_frame(ctx_.now, header, rest, deliver, skim)) on_goodbye(header.session);
   return true;
 }
 
@@ -180,8 +180,9 @@ void ClientLinks::on_route_closed(RouteId route) {
 }
 
 void ClientLinks::tick() {
-  std::erase_if(clients_,
-                [&](const auto& entry) { return ctx_.now - entry.second.last_heard > kClientIdle; });
+  for (auto next = clients_.begin(); next != clients_.end();)
+    if (const auto client = next++; ctx_.now - client->second.last_heard > kClientIdle)
+      on_goodbye(client->first);
 }
 
 void ClientLinks::flush() {

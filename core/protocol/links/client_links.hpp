@@ -39,6 +39,8 @@ class ClientLinks {
   /// Of a client that has not gone: who it is, and the same as the extension of its calls.
   const CallerPtr& caller_of(std::uint64_t client) const { return clients_.at(client).caller; }
   std::string_view extension_of(std::uint64_t client) const { return clients_.at(client).extension; }
+  std::string name_of(std::uint64_t client) const { return clients_.at(client).who->str(); }
+  bool asks_for_losses(std::uint64_t client) const { return clients_.at(client).asks_for_losses; }
   /// The rights for a request whose arguments its receiver has decoded. A refusal is logged.
   Result<void> authorize(std::uint64_t key, MessageVerb verb, std::string_view to, std::string_view message);
   Result<void> authorize_subscription(std::uint64_t key, std::span<const std::string> patterns);
@@ -56,7 +58,10 @@ class ClientLinks {
   void on_hello(RouteId route, const PrincipalPtr& who, const Hello& hello);
   /// False: the session is not a client's.
   bool on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest);
-  void on_goodbye(std::uint64_t client) { clients_.erase(client); }
+  /// Every session ends here.
+  void on_goodbye(std::uint64_t client) {
+    if (clients_.erase(client) != 0) events_.on_client_gone(client);
+  }
   /// A session ends with its connection.
   void on_route_closed(RouteId route);
   void tick();
@@ -75,6 +80,7 @@ class ClientLinks {
     Time last_heard{};
     bool calls = false;  ///< it sent messages for children or subscribers
     PrincipalPtr who{};
+    bool asks_for_losses = false;
     CallerPtr caller = who->caller();
     Bytes extension = extension_bytes(caller.get(), nullptr);
     std::uint64_t refused = 0;  ///< messages

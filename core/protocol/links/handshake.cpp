@@ -1,5 +1,6 @@
 #include "core/protocol/links/handshake.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/hash.hpp"
@@ -41,6 +42,8 @@ Hello Handshake::own_hello() {
   h.options = options_;
   h.longest_message = limits().max_message;
   h.options_rank = events_.options_rank();
+  h.reports_losses = true;
+  h.age = std::max(ctx_.now - ctx_.began, Duration(1));
   return h;
 }
 

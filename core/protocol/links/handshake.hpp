@@ -43,6 +43,7 @@ class LinkEvents {
   virtual void on_seed_answered(const std::string& seed, NodeId node) = 0;
   virtual void on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) = 0;
   virtual void on_client_call(std::uint64_t client, CallRequest&& request) = 0;
+  virtual void on_client_gone(std::uint64_t client) = 0;
   virtual MemberRecord self_record() = 0;
   virtual std::uint64_t options_rank() = 0;
   /// A node has other cluster-wide options. True: they are alike now.

@@ -37,7 +37,7 @@ LaneQueue::Frames& LaneQueue::open(Flow flow) {
 
 /// One with room for so many bytes more, behind all else of the flow.
 Bytes& LaneQueue::frame_for(Flow flow, std::size_t size) {
-  if (flow != kLast && !flows_wait() && first_.size() + size <= kLongestFrame) {
+  if (flow < kFeed && !flows_wait() && first_.size() + size <= kLongestFrame) {
     if (first_.empty()) first_ = new_frame();
     return first_;
   }
@@ -107,6 +107,7 @@ Bytes LaneQueue::take_from(Flow flow) {
   auto frame = first.uncut ? cut(first) : std::move(first.bytes);
   if (!first.uncut) queue.pop_front();
   if (queue.empty()) waiting_ &= ~bit(flow);
+  if (flow == kFeed) feed_taken_ += frame.size() - kSessionHeaderSize;
   return frame;
 }
 

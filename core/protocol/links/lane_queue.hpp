@@ -21,8 +21,11 @@ class LaneQueue {
   static constexpr Flow kFlows = 63;
   /// In order with everything: goes when no flow has anything left.
   static constexpr Flow kLast = kFlows;
+  /// Filled from an outbox, as the window allows. It always has frames of its own, so that they can be
+  /// counted.
+  static constexpr Flow kFeed = kFlows - 1;
   /// Short answers need no order, and wait behind no flood and no long message.
-  static constexpr Flow kShortAnswers = kFlows - 1;
+  static constexpr Flow kShortAnswers = kFlows - 2;
   static Flow flow_of(std::uint64_t hash) { return static_cast<Flow>(hash % kShortAnswers); }
 
   /// `body` may be of any length.
@@ -33,6 +36,9 @@ class LaneQueue {
   /// frames are taken.
   void push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail);
   bool empty() const { return waiting_ == 0 && first_.empty(); }
+  bool last_waits() const { return !last_.empty(); }
+  /// The bytes of all parts that take() has returned of kFeed.
+  std::uint64_t feed_taken() const { return feed_taken_; }
   /// The next frame: room for a session header whose flags are set, then parts or a piece of one. Not if
   /// empty.
   Bytes take();
@@ -68,8 +74,9 @@ class LaneQueue {
   Frames last_{};
   std::vector<Frames> flows_{};  ///< none until a flow is used
   std::uint64_t waiting_ = 0;    ///< a bit for each flow that has frames
-  Flow turn_ = 0;                ///< the flow to be looked at first
-  Flow long_ = kNone;            ///< whose long message has begun
+  std::uint64_t feed_taken_ = 0;
+  Flow turn_ = 0;      ///< the flow to be looked at first
+  Flow long_ = kNone;  ///< whose long message has begun
 };
 
 }  // namespace processhub::protocol

@@ -74,6 +74,28 @@ bool LinkSession::send_long(Lane lane, std::uint16_t kind, std::string_view head
   return true;
 }
 
+/// A message that waits for the end of all flows gets its turn first.
+bool LinkSession::wants_feed() const {
+  const auto& out = lanes_[static_cast<int>(Lane::data)];
+  if (out.queue.last_waits() || fed_ - out.feed_acknowledged >= limits_.ring_bytes / 4) return false;
+  const auto window = std::min(out.window, limits_.window_bytes);
+  const auto free = std::min(window - std::min(window, out.under_way), kBytesOfAFlush);
+  return fed_ - out.queue.feed_taken() < free + kFrameTarget;
+}
+
+std::uint64_t LinkSession::feed(std::uint16_t kind, Bytes& body) {
+  auto& out = lanes_[static_cast<int>(Lane::data)];
+  const auto size = body.size() + kPartHeaderSize;
+  if (LaneQueue::is_long(body)) {
+    out.long_bytes += size;
+    out.queue.push_long(LaneQueue::kFeed, kind, {}, std::exchange(body, {}));
+  } else {
+    out.bytes += size;
+    out.queue.push(LaneQueue::kFeed, kind, body);
+  }
+  return fed_ += size;
+}
+
 SessionHeader LinkSession::header_for(Lane lane, std::uint64_t seq, std::uint8_t flags) const {
   SessionHeader h{id_, lane, flags, seq, {in_[0].received, in_[1].received}};
   if (in_[0].gap || in_[1].gap) h.flags |= kFlagGap;
@@ -114,7 +136,7 @@ void LinkSession::flush_lane(Time now, Lane lane, const Emit& emit, bool& sent) 
   const auto enough = out.under_way + kBytesOfAFlush;
   while (!out.queue.empty() && has_room(out) && out.under_way < enough) {
     if (out.unacked.empty()) out.waits_since = now;
-    out.unacked.push_back({out.next_seq++, out.queue.take(), now});
+    out.unacked.push_back({out.next_seq++, out.queue.take(), now, out.queue.feed_taken()});
     out.under_way += out.unacked.back().frame.size();
     emit_frame(lane, out.unacked.back(), emit);
     sent = true;
@@ -267,6 +289,7 @@ void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
     auto& queued = LaneQueue::is_fragment(last.frame) ? out.long_bytes : out.bytes;
     queued -= std::min<std::uint64_t>(queued, last.frame.size() - kSessionHeaderSize);
   }
+  out.feed_acknowledged = last.feed_taken;
   out.under_way -= bytes;
   out.waits_since = now;
   learn(now, out, last, bytes, behind_loss);

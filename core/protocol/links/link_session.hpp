@@ -109,6 +109,14 @@ class LinkSession {
     out.bytes += parts.size();
     return out.queue.push_parts(flow, parts);
   }
+  // -- for an Outbox. Its backlog never enters the ring, so other messages neither wait nor fail behind it.
+  /// True until the feed has what the next flush() can send, and one frame more.
+  bool wants_feed() const;
+  /// Returns the position behind the part. It may move from `body`.
+  std::uint64_t feed(std::uint16_t kind, Bytes& body);
+  /// The peer has all parts of the feed up to this position.
+  std::uint64_t feed_acknowledged() const { return lanes_[static_cast<int>(Lane::data)].feed_acknowledged; }
+
   /// There is room for it.
   bool takes(Lane lane, std::string_view body, Sending how = {}) const;
   void flush(Time now, const Emit& emit);
@@ -149,7 +157,8 @@ class LinkSession {
     std::uint64_t seq = 0;
     Bytes frame{};
     Time when{};
-    bool again = false;  ///< its confirmation says nothing about how long it took
+    std::uint64_t feed_taken = 0;  ///< with this frame
+    bool again = false;            ///< its confirmation says nothing about how long it took
   };
   static constexpr std::uint64_t kFirstWindow = 2 * (kFrameTarget + 1024);
   struct Out {
@@ -163,6 +172,7 @@ class LinkSession {
     std::uint64_t lost_upto = 0;          ///< what of `unacked` goes out again
     std::uint64_t under_way = 0;          ///< bytes of `unacked`
     std::uint64_t window = kFirstWindow;  ///< what they may be
+    std::uint64_t feed_acknowledged = 0;
     Time shrunk{-1'000'000};
     Bytes begun{};  ///< the first frame of a long part of which only some frames are acknowledged
     bool window_full = false;
@@ -198,6 +208,7 @@ class LinkSession {
   Out lanes_[kLanes];
   In in_[kLanes];
   Bytes scratch_{};
+  std::uint64_t fed_ = 0;
   Time ask_due_ = kNever;
   Duration ask_wait_{};
   std::uint64_t question_ = 0;   ///< the last one

@@ -220,6 +220,7 @@ void Links::on_node_hello(std::optional<RouteId> route, const Hello& h) {
   auto [at, stranger] = peers_.try_emplace(h.self.id);
   auto& peer = at->second;
   if (stranger) strangers_[h.self.id] = ctx_.now;
+  learn(peer.facts, h);
   adopt_seed(h.self.id, peer, h.echo_token);
   if (peer.link == 0) open(h.self.id, h.self.router);
   if (h.link_token != 0) peer.echo_token = h.link_token;
@@ -241,6 +242,18 @@ void Links::on_node_hello(std::optional<RouteId> route, const Hello& h) {
     fresh = true;
   }
   if (h.echo_nonce != peer.nonce || fresh || h.link_token != 0) say_hello(h.self.id, peer);
+}
+
+/// An older node does not say its age. Its incarnation is the wall clock's time of its start, like ours.
+void Links::learn(PeerFacts& facts, const Hello& h) const {
+  const auto later_by = static_cast<std::int64_t>(h.self.id.incarnation() - ctx_.self().incarnation());
+  const Duration longest = std::chrono::hours(24 * 365 * 100);
+  const auto started = h.age > Duration::zero()
+                           ? ctx_.now - std::min(h.age, longest)
+                           : ctx_.began + std::clamp(Duration(later_by), -longest, longest);
+  const auto own_limit = handshake_.limits().max_message;
+  facts = {std::min(facts.started, started),
+           h.longest_message != 0 ? std::min(h.longest_message, own_limit) : own_limit, h.reports_losses};
 }
 
 void Links::forget_strangers() {

@@ -48,6 +48,13 @@ class Relays {
   std::map<NodeId, Way> ways_{};
 };
 
+/// What a peer has said of itself in its hellos.
+struct PeerFacts {
+  Time started = kNever;              ///< on this node's clock
+  std::uint64_t longest_message = 0;  ///< that both nodes take
+  bool reports_losses = false;
+};
+
 class Links {
  public:
   /// `options`: what all members have alike, as cluster_wide_options() says it.
@@ -68,6 +75,13 @@ class Links {
   /// Forgets the peer altogether.
   void close(NodeId peer);
   bool has_session(NodeId peer) const;
+  /// Null: there is no session.
+  const LinkSession* session_of(NodeId peer) const {
+    const auto it = peers_.find(peer);
+    return it != peers_.end() ? it->second.session.get() : nullptr;
+  }
+  /// Of a peer with a session.
+  const PeerFacts& facts_of(NodeId peer) const { return peers_.find(peer)->second.facts; }
   /// The peer's address refused the last connection attempt.
   bool refused(NodeId peer) const;
 
@@ -143,6 +157,7 @@ class Links {
     Duration hello_wait{};
     Time due = kNever;           ///< as in due_
     std::uint64_t expected = 0;  ///< as in expected_
+    PeerFacts facts{};
   };
   struct Seed {
     LinkId link = 0;
@@ -170,6 +185,7 @@ class Links {
   void on_relayed(NodeId from, std::string_view frame);
   void on_hello(RouteId route, const PrincipalPtr& who, std::string_view body);
   void on_node_hello(std::optional<RouteId> route, const Hello& hello);
+  void learn(PeerFacts& facts, const Hello& hello) const;
   void forget_strangers();
   void adopt_seed(NodeId id, Peer& peer, std::uint64_t token);
   void establish(NodeId id, Peer& peer);

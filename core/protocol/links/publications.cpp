@@ -16,10 +16,7 @@ void Publications::on(NodeId from, const Deaf& peer) {
 }
 
 void Publications::append(std::uint16_t kind) {
-  const bool of_topics = kind == message_kind<TopicNews>() || kind == message_kind<TopicMark>();
-  const bool other_lane = of_topics != of_topics_ && !deaf_.empty();
-  if (other_lane || open_.size() + body_.size() + kPartHeaderSize > kFrameTarget) close_frame();
-  of_topics_ = of_topics;
+  if (open_.size() + body_.size() + kPartHeaderSize > kFrameTarget) close_frame();
   if (open_.empty()) append_publish_header(open_, {hub_hash_, ctx_.self().hash(), next_seq_});
   put_part_header(open_, kind, static_cast<std::uint32_t>(body_.size()));
   open_.append(body_);
@@ -29,18 +26,9 @@ void Publications::close_frame() {
   if (open_.empty()) return;
   ++next_seq_;
   ++ctx_.stats.published;
-  for (const auto peer : deaf_) copy_to(peer);
+  for (const auto peer : deaf_) links_.send(peer, Lane::control, PublicationCopy{open_});
   ctx_.emit(effect::Publish{std::move(open_)});
   open_.clear();
-}
-
-/// Users may publish more than a line carries. That holds up no start, and leaves room for calls: it is lost,
-/// as on PUB.
-void Publications::copy_to(NodeId peer) {
-  if (!of_topics_)
-    links_.send(peer, Lane::control, PublicationCopy{open_});
-  else if (!links_.half_full(peer))
-    links_.send(peer, Lane::data, PublicationCopy{open_}, Sending::in_flow(0));
 }
 
 void Publications::flush() { close_frame(); }

@@ -55,7 +55,6 @@ class Publications {
   };
   void append(std::uint16_t kind);
   void close_frame();
-  void copy_to(NodeId peer);
 
   Context& ctx_;
   Links& links_;
@@ -63,7 +62,6 @@ class Publications {
   std::uint64_t hub_hash_;
   std::uint64_t next_seq_ = 1;
   Bytes open_{};
-  bool of_topics_ = false;  ///< the last part of it
   Bytes body_{};
   NodeMap<Stream> streams_{};
 };

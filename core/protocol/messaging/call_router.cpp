@@ -73,17 +73,26 @@ bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
   return child->durable() || request.kind() == MessageKind::send;
 }
 
+/// The workers of this node share a long body.
 void CallRouter::on(event::Broadcast&& b) {
+  constexpr std::size_t kWorthSharing = 256;
+  const bool shares = b.body.size() > kWorthSharing && !has_system_prefix(b.message);
+  const auto shared = std::make_shared<const TopicMessage>(TopicMessage{.body = std::move(b.body)});
   for (const auto slot : registry_.tagged(b.tag)) {
     auto* child = registry_.at(slot);
     if (child->loses) continue;  // its copy would go to the winner, because messages are routed by id
-    CallRequest request{{b.message, b.body}, ctx_.self(), 0, child->spec->spec.id, kCastPatience};
+    CallRequest request{{b.message}, ctx_.self(), 0, child->spec->spec.id, kCastPatience};
     request.caller = b.caller;
     const auto until = ctx_.now + kCastPatience;
-    if ((recipients_.prefers_local() || b.everyone) && child->entries().size() > 1)
-      tell_every_instance(*child, request, until);
-    else
-      route(std::move(request), until);
+    const bool is_for_all = (recipients_.prefers_local() || b.everyone) && child->entries().size() > 1;
+    if (const auto* local = shares && !is_for_all ? open_route(request.id, 0).local : nullptr) {
+      auto message = posted(std::move(request), until);
+      message.shared = shared;
+      ctx_.emit(effect::Post{local->serial, std::move(message), local->uid});
+      continue;
+    }
+    request.body = shared->body;
+    is_for_all ? tell_every_instance(*child, request, until) : route(std::move(request), until);
   }
 }
 
@@ -235,8 +244,10 @@ constexpr std::size_t kAtOnce = 4'000;  // that waited, in one turn
 }  // namespace
 
 void CallRouter::reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed) {
-  for (const auto& message : messages)
+  for (auto& message : messages) {
+    if (message.shared) message.body = std::exchange(message.shared, nullptr)->body;
     if (message.reply.origin == ctx_.self()) calls_.own(CallToken(message.reply.token));
+  }
   held_.put_back(std::move(messages), id, removed);
   if (const auto* child = registry_.winner(id)) close_direct_way(*child);
 }

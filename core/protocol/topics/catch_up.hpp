@@ -32,25 +32,42 @@ class CatchUp {
     for (const auto& pattern : patterns) add(pattern, now);
   }
 
-  /// Looks at the next messages of the log, and takes their number from `budget`. If some of that is left,
-  /// send(message) has been called for all that are owed.
+  /// What this node has of one publisher.
+  struct Source {
+    NodeId publisher{};
+    const TopicLog& log;
+    std::uint64_t head = 0;  ///< the order of the newest that has come
+    Time last_came{};
+    Time complete_since{};  ///< what the log lacks at its beginning came before this time
+  };
+  /// Looks at the next publications of the source, and takes their number from `budget`. If some of that is
+  /// left, send(item) or send(gap) has been called for all that are owed.
   template <class Send>
-  void read(const TopicLog& log, std::size_t& budget, Send send) {
-    log.each_publisher([&](NodeId publisher) {
-      if (budget == 0) return;
-      auto& had = had_[{std::string(publisher.name()), publisher.incarnation()}];
-      log.after(publisher, had, [&](const TopicLog::Item& item) {
-        had = item->order;
-        const auto matches = tree_.match(item->topic);
-        if (!matches.empty() && *matches.begin() <= key_of(item->came)) send(*item);
-        return --budget > 0;
-      });
+  void read(const Source& source, std::size_t& budget, Send send) {
+    if (budget == 0) return;
+    auto& had = had_[{std::string(source.publisher.name()), source.publisher.incarnation()}];
+    const auto skip = [&](std::uint64_t upto, Time until) {
+      if (upto <= had) return;
+      if (was_wanted_at(had == 0 ? std::min(until, source.complete_since) : until))
+        send(TopicGap::inexact(source.publisher, true, had, upto));
+      had = upto;
+    };
+    source.log.after(source.publisher, had, [&](const TopicLog::Item& item) {
+      skip(item->order - 1, item->came);
+      had = item->order;
+      const auto matches = tree_.match(item->topic);
+      if (!matches.empty() && *matches.begin() <= key_of(item->came)) send(item);
+      return --budget > 0;
     });
+    if (budget > 0) skip(source.head, source.last_came);
   }
 
  private:
   /// In place of who wants a pattern the tree has since when, so the first match is the oldest.
   static Subscriber key_of(Time time) { return {SubscriberKind::client, time.count()}; }
+  bool was_wanted_at(Time time) const {
+    return std::ranges::any_of(since_, [time](const auto& wanted) { return wanted.second <= time; });
+  }
   void add(const std::string& pattern, Time since) {
     if (since_.try_emplace(pattern, since).second) tree_.add(key_of(since), pattern);
   }

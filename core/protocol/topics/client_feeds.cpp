@@ -8,12 +8,14 @@ namespace processhub::protocol {
 namespace {
 constexpr std::ptrdiff_t kMaxPatterns = 1'000;  // of one client
 constexpr std::size_t kCatchUpSlice = 8'192;    // messages of the logs that one turn looks at
+/// Clients take messages of any size.
+constexpr std::uint64_t kLongestMessage = UINT64_MAX;
 }  // namespace
 
-Result<void> ClientFeeds::subscribe(std::uint64_t client, AdminRequest& request) {
+Result<void> ClientFeeds::subscribe(std::uint64_t client, const AdminRequest& request) {
   const auto args = decode<SubscribeArgs>(request.args);
   if (!args) return args.error();
-  if (auto may = links_.clients().authorize_subscription(client, args->patterns); !may) return may;
+  if (auto may = links_.authorize_subscription(client, args->patterns); !may) return may;
   for (const auto& pattern : args->patterns)
     if (auto good = check_topic_pattern(pattern); !good) return good;
   const bool resumes = !args->ages.empty();
@@ -33,33 +35,100 @@ Result<void> ClientFeeds::subscribe(std::uint64_t client, AdminRequest& request)
   if (const auto behind = catch_ups_.find(client); behind != catch_ups_.end())
     behind->second.want(tree_.patterns_of(subscriber), ctx_.now);
   else if (resumes)
-    catch_ups_.try_emplace(client, *args, links_.clients().greeted(client));
+    catch_ups_.try_emplace(client, *args, links_.greeted(client));
   return {};
 }
 
+Result<void> ClientFeeds::count_missed(std::uint64_t client, const AdminRequest& request) {
+  const auto args = decode<MissedArgs>(request.args);
+  if (!args) return args.error();
+  if (auto may = links_.authorize_subscription(client, {}); !may) return may;
+  meter_.count(LossPlace::client, args->count, links_.name_of(client));
+  return {};
+}
+
+void ClientFeeds::on_gone(std::uint64_t client) {
+  tree_.remove_all({SubscriberKind::client, client});
+  feeds_.erase(client);
+  catch_ups_.erase(client);
+  busy_.erase(client);
+}
+
+// -- into the outbox. A client that catches up finds the reliable publications and gaps in the history.
+
 void ClientFeeds::offer(std::uint64_t client, const TopicLog::Item& publication) {
-  if (!publication->reliable || !catch_ups_.contains(client))
-    send(client, *publication);  // else it is in the log
+  if (!publication->reliable || !catch_ups_.contains(client)) push(client, publication);
+}
+
+void ClientFeeds::offer(std::uint64_t client, TopicGap gap) {
+  if (!gap.reliable || gap.upto == 0 || !catch_ups_.contains(client)) push(client, std::move(gap));
+}
+
+Outbox& ClientFeeds::outbox_of(std::uint64_t client) {
+  auto known = feeds_.find(client);
+  if (known == feeds_.end()) {
+    known = feeds_.emplace(client, Feed{Outbox(kLongestMessage)}).first;
+    known->second.repeats.set_reporting(false);
+  }
+  auto& feed = known->second;
+  if (!feed.outbox.has_unsent()) busy_.insert(client);
+  std::uint64_t dropped = 0;
+  feed.outbox.make_room(ctx_.config.link_ring_bytes, [&](const TopicMessage& publication) {
+    feed.repeats.drop(publication);
+    ++dropped;
+  });
+  if (dropped != 0) meter_.count(LossPlace::client, dropped, links_.name_of(client));
+  return feed.outbox;
 }
 
 /// One client after the other: all of a lost node come at once, and each may have to read the whole logs.
 void ClientFeeds::tick() {
   if (catch_ups_.empty()) return;
   const auto first = catch_ups_.begin();
-  const auto pass_on = [&](const NumberedTopic& told) { send(first->first, told); };
+  const auto client = first->first;
+  const auto pass_on = [&]<class Owed>(const Owed& owed) {
+    if constexpr (std::is_same_v<Owed, TopicGap>)
+      meter_.count(LossPlace::client, Missed(), links_.name_of(client));
+    push(client, owed);
+  };
   auto budget = kCatchUpSlice;
-  first->second.read(history_.own(), budget, pass_on);
-  first->second.read(history_.others(), budget, pass_on);
-  if (budget > 0 || !links_.clients().contains(first->first)) catch_ups_.erase(first);
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
+    const auto& log = history_.log_of(publisher);
+    const auto last_came = publisher == ctx_.self() ? ctx_.now : at.last_came;
+    first->second.read({publisher, log, at.reliable, last_came, std::max(log.evicted_until(), ctx_.began)},
+                       budget, pass_on);
+  });
+  if (budget > 0) catch_ups_.erase(first);
 }
 
-void ClientFeeds::send(std::uint64_t client, const NumberedTopic& told) {
-  auto copy = told.news();
-  copy.publisher = told.publisher;
-  copy.missed = told.missed;
-  if (links_.clients().send(client, copy, Lane::data, Sending::in_flow(0))) return;
-  if (!links_.clients().contains(client)) return tree_.remove_all({SubscriberKind::client, client});
-  ++ctx_.stats.topics_missed;  // it reads too slowly, and will see the gap
+// -- out of it
+
+void ClientFeeds::flush_busy() {
+  for (auto next = busy_.begin(); next != busy_.end();) {
+    auto& feed = feeds_.at(*next);
+    fill_session(*next, feed);
+    next = feed.outbox.has_unsent() ? std::next(next) : busy_.erase(next);
+  }
+}
+
+/// A client's next session catches up from the history, so nothing is kept for it. A released Python client
+/// would queue a gap for ever, so only a client that asks gets them.
+void ClientFeeds::fill_session(std::uint64_t client, Feed& feed) {
+  auto& session = *links_.session_of(client);
+  while (feed.outbox.has_unsent() && session.wants_feed()) {
+    const auto& entry = feed.outbox.next();
+    if (const auto& item = entry.item) {
+      if (ctx_.tap != nullptr)
+        ctx_.tap->note({Hop::sent, "topic", {}, {}, item->message, item->topic, 0, item->body});
+      put_news(scratch_, *item, item->publisher, item->missed + feed.repeats.take_repeat(*item));
+      session.feed(message_kind<TopicNews>(), scratch_);
+    } else if (links_.asks_for_losses(client)) {
+      put_gap(scratch_, *entry.gap);
+      session.feed(message_kind<TopicReplay>(), scratch_);
+    }
+    feed.outbox.mark_sent(0);
+  }
+  feed.outbox.acknowledge(0);
 }
 
 }  // namespace processhub::protocol

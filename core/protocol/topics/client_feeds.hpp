@@ -1,32 +1,61 @@
-// ClientFeeds: the subscriptions of clients at this node, and what each client is still owed. Loop thread.
+// ClientFeeds: the subscriptions of clients at this node, each with an Outbox. They end with the client's
+// session. Loop thread.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 
 #include "core/protocol/topics/catch_up.hpp"
+#include "core/protocol/topics/outbox.hpp"
 #include "core/protocol/topics/topic_history.hpp"
 
 namespace processhub::protocol {
 
 class ClientFeeds {
  public:
-  ClientFeeds(Context& context, Links& links, TopicTree& tree, const TopicHistory& history)
-      : ctx_(context), links_(links), tree_(tree), history_(history) {}
+  ClientFeeds(Context& context, ClientLinks& links, TopicTree& tree, const TopicReceiver& receiver,
+              const TopicHistory& history, LossMeter& meter)
+      : ctx_(context), links_(links), tree_(tree), receiver_(receiver), history_(history), meter_(meter) {}
 
-  Result<void> subscribe(std::uint64_t client, AdminRequest& request);
+  // -- the verbs `subscribe` and `missed`
+  Result<void> subscribe(std::uint64_t client, const AdminRequest& request);
+  Result<void> count_missed(std::uint64_t client, const AdminRequest& request);
+
   void offer(std::uint64_t client, const TopicLog::Item& publication);
+  void offer(std::uint64_t client, TopicGap gap);
+  void on_gone(std::uint64_t client);
+  /// In each turn, before the links are flushed.
+  void flush() {
+    if (!busy_.empty()) flush_busy();
+  }
   void tick();
   Time next_deadline() const { return catch_ups_.empty() ? kNever : Time::zero(); }
 
  private:
-  void send(std::uint64_t client, const NumberedTopic& told);
+  struct Feed {
+    Outbox outbox;
+    Losses repeats{};  ///< for `missed`; the outbox makes the reports
+  };
+
+  /// With room for one more entry.
+  Outbox& outbox_of(std::uint64_t client);
+  void push(std::uint64_t client, const TopicLog::Item& publication) { outbox_of(client).push(publication); }
+  void push(std::uint64_t client, TopicGap gap) { outbox_of(client).push(std::move(gap)); }
+  void flush_busy();
+  void fill_session(std::uint64_t client, Feed& feed);
 
   Context& ctx_;
-  Links& links_;
+  ClientLinks& links_;
   TopicTree& tree_;
+  const TopicReceiver& receiver_;
   const TopicHistory& history_;
-  std::map<std::uint64_t, CatchUp> catch_ups_{};  ///< by client
+  LossMeter& meter_;
+  // By client.
+  std::map<std::uint64_t, Feed> feeds_{};
+  std::map<std::uint64_t, CatchUp> catch_ups_{};
+  std::set<std::uint64_t> busy_{};  ///< with something to send
+  Bytes scratch_{};
 };
 
 }  // namespace processhub::protocol

@@ -24,6 +24,16 @@ void TopicHistory::add(const std::shared_ptr<NumberedTopic>& publication) {
   if (publication->reliable) (publication->publisher == ctx_.self() ? own_ : others_).add(publication);
 }
 
+TopicHistory::Reading TopicHistory::read_after(TopicHad had) const {
+  const auto& log = log_of(had.publisher);
+  Reading reading{backlog_.before(log, had)};
+  log.after(had.publisher, had.order, [&](const auto& item) { return reading.items.push_back(item), true; });
+  const auto head = std::max({had.order, receiver_.reliable_order(had.publisher),
+                              reading.items.empty() ? 0 : reading.items.back()->order});
+  reading.lacking = head - had.order - reading.items.size();
+  return reading;
+}
+
 void TopicHistory::forget(NodeId publisher) {
   others_.forget(publisher);
   lossy_.forget(publisher);

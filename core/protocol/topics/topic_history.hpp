@@ -22,9 +22,14 @@ class TopicHistory {
 
   /// A flood from other nodes does not evict this node's own publications.
   const TopicLog& own() const { return own_; }
-  const TopicLog& others() const { return others_; }
   const TopicLog& log_of(NodeId publisher) const { return publisher == ctx_.self() ? own_ : others_; }
   TopicBacklog& backlog() { return backlog_; }
+  struct Reading {
+    std::vector<TopicLog::Item> items{};
+    std::uint64_t lacking = 0;  ///< they were evicted, lost, or before this node's time
+  };
+  /// The reliable publications after this one that have come here.
+  Reading read_after(TopicHad had) const;
 
   // -- for readers with a position, such as the event streams of the gateway
   void on(const event::AskTopicPosition& ask, const Membership& membership);

@@ -1,5 +1,5 @@
-// TopicLog: the newest reliable messages of some publishers, bounded over all of them. What is missing is
-// asked for there, and a worker that comes from elsewhere goes on there.
+// TopicLog: the newest reliable publications of some nodes, with one bound for all of them. Subscribers that
+// come from another node, and nodes that join, catch up from it.
 #pragma once
 
 #include <algorithm>
@@ -26,6 +26,7 @@ struct NumberedTopic final : TopicMessage {
     item->body = std::move(news.body);
     item->publisher = from;
     item->number = news.number;
+    item->missed = news.missed;
     item->reliable = news.reliable;
     item->order = news.order;
     item->came = now;
@@ -35,11 +36,11 @@ struct NumberedTopic final : TopicMessage {
   TopicNews news() const { return {topic, message, body, number, order, reliable, {}, 0}; }
 };
 
+/// The latest order of each publisher and kind; true is reliable.
+using TopicOrders = std::map<std::pair<NodeId, bool>, std::uint64_t>;
+
 /// Beyond so many topics, their numbers begin again.
 inline constexpr std::size_t kMostCountedTopics = 100'000;
-
-/// Of the publications in one message that repeats them.
-inline constexpr std::size_t kReplayBytes = 256 << 10;
 
 inline std::size_t size_of(const TopicNews& news) {
   return sizeof(TopicNews) + news.topic.size() + news.message.size() + news.body.size();

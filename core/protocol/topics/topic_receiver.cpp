@@ -14,8 +14,13 @@ constexpr Duration kKeptAfterEnd = std::chrono::minutes(1);
 
 }  // namespace
 
-TopicReceiver::TopicReceiver(Context& context, Links& links, Deliver deliver)
-    : ctx_(context), links_(links), deliver_(std::move(deliver)), streams_{{context.self(), {}}} {}
+TopicReceiver::TopicReceiver(Context& context, Links& links, LossMeter& meter, Deliver deliver, Lose lose)
+    : ctx_(context),
+      links_(links),
+      meter_(meter),
+      deliver_(std::move(deliver)),
+      lose_(std::move(lose)),
+      streams_{{context.self(), {}}} {}
 
 void TopicReceiver::on_own(const TopicNews& news) {
   auto& own = streams_.at(ctx_.self());
@@ -25,7 +30,7 @@ void TopicReceiver::on_own(const TopicNews& news) {
 void TopicReceiver::on(NodeId from, TopicNews&& news) {
   auto& stream = streams_[from];
   if (news.reliable) return take_reliable(from, stream, std::move(news));
-  if (news.order <= stream.lossy) return;  // overtaken: it counts as missed
+  if (news.order <= stream.lossy) return;  // resent, or overtaken
   stream.lossy = news.order;
   deliver(from, stream, std::move(news));
 }
@@ -62,7 +67,7 @@ void TopicReceiver::take_early(NodeId from, Stream& stream) {
 
 /// It asks again for as long as the gap stays.
 void TopicReceiver::look_for_gap(NodeId from, Stream& stream) {
-  if (stream.reliable >= stream.known) {
+  if (stream.reliable >= stream.known || (stream.has_outbox && stream.early.empty())) {
     stream.ask_due = kNever;
   } else if (stream.ask_due == kNever || ctx_.now >= stream.ask_due) {
     links_.send(from, Lane::control, TopicAsk{stream.reliable + 1});
@@ -73,16 +78,48 @@ void TopicReceiver::look_for_gap(NodeId from, Stream& stream) {
 void TopicReceiver::on(NodeId from, const TopicMark& mark) {
   auto& stream = streams_[from];
   stream.known = std::max(stream.known, mark.order);
+  stream.known_lossy = std::max(stream.known_lossy, mark.lossy);
   look_for_gap(from, stream);
+}
+
+// -- gaps
+
+void TopicReceiver::take_gap(NodeId from, Stream& stream, TopicGap gap) {
+  gap.publisher = from;
+  auto& had = gap.reliable ? stream.reliable : stream.lossy;
+  if (gap.upto == 0) {
+    meter_.count(LossPlace::link, Missed(), from.str());
+  } else {
+    if (had >= gap.upto) return;
+    if (had != gap.after) gap = TopicGap::inexact(from, gap.reliable, had, gap.upto);
+    meter_.count(LossPlace::link, gap.upto - std::exchange(had, gap.upto), from.str());
+    stream.last_came = ctx_.now;
+  }
+  lose_(gap);
+}
+
+void TopicReceiver::skip(NodeId from, Stream& stream, bool reliable, std::uint64_t upto) {
+  const auto had = reliable ? stream.reliable : stream.lossy;
+  if (had < upto) take_gap(from, stream, TopicGap::inexact(from, reliable, had, upto));
+}
+
+/// What was before this node's time is a loss only for a subscriber that has come from another node. A gap
+/// without counts says just that.
+void TopicReceiver::begin(NodeId from, Stream& stream, const TopicReplay& replay) {
+  stream.has_outbox = replay.first_lossy != 0;
+  if (stream.has_outbox) stream.lossy = std::max(stream.lossy, replay.first_lossy - 1);
+  if (replay.first <= stream.reliable + 1) return;
+  stream.reliable = replay.first - 1;
+  lose_({.publisher = from, .reliable = true, .upto = stream.reliable});
 }
 
 void TopicReceiver::on(NodeId from, TopicReplay&& replay) {
   auto& stream = streams_[from];
-  if (replay.first > stream.reliable + 1) {
-    if (!replay.before_your_time) ctx_.stats.topics_missed += replay.first - stream.reliable - 1;
-    stream.reliable = replay.first - 1;
-    stream.known = std::max(stream.known, stream.reliable);
-  }
+  if (replay.before_your_time && !stream.has_outbox) begin(from, stream, replay);
+  for (auto& gap : replay.lost) take_gap(from, stream, std::move(gap));
+  if (replay.first != 0) skip(from, stream, true, replay.first - 1);
+  if (replay.first_lossy != 0) skip(from, stream, false, replay.first_lossy - 1);
+  stream.known = std::max(stream.known, stream.reliable);
   stream.ask_due = kNever;  // what is missing now is to be asked for at once
   for (auto& news : replay.news) {
     if (news.order > stream.reliable) keep_early(stream, std::move(news));
@@ -93,7 +130,8 @@ void TopicReceiver::on(NodeId from, TopicReplay&& replay) {
 
 bool TopicReceiver::has_all_of(NodeId peer) const {
   const auto stream = streams_.find(peer);
-  return stream == streams_.end() || stream->second.reliable >= stream->second.known;
+  return stream == streams_.end() || (stream->second.reliable >= stream->second.known &&
+                                      stream->second.lossy >= stream->second.known_lossy);
 }
 
 void TopicReceiver::on_left(NodeId peer) {
@@ -101,11 +139,13 @@ void TopicReceiver::on_left(NodeId peer) {
   if (found == streams_.end()) return;
   auto& stream = found->second;
   for (auto& [order, news] : std::exchange(stream.early, {})) {
+    skip(peer, stream, true, order - 1);
     stream.reliable = order;
     deliver(peer, stream, std::move(news));
   }
   stream.early_bytes = 0;
-  stream.known = stream.reliable;
+  skip(peer, stream, true, stream.known);
+  skip(peer, stream, false, stream.known_lossy);
   stream.ask_due = kNever;
 }
 
@@ -118,17 +158,33 @@ void TopicReceiver::deliver(NodeId from, Stream& stream, TopicNews&& news) {
   deliver_(from, std::move(news));
 }
 
-std::uint64_t TopicReceiver::count_lost_before(NodeId from, const TopicNews& news, bool is_wanted) {
-  auto& numbers = streams_.at(from).numbers;
+/// skip() has counted the reliable ones, and has reported them without their topics.
+void TopicReceiver::check_number(NodeId from, const TopicNews& news, bool is_wanted) {
+  auto& stream = streams_.at(from);
+  if (stream.has_outbox) return;
+  auto& numbers = stream.numbers;
   if (!is_wanted && !news.reliable) {  // whoever subscribes next has missed nothing
     if (!numbers.empty()) numbers.erase({false, news.topic});
-    return 0;
+    return;
   }
   if (numbers.size() >= kMostCountedTopics) numbers.clear();
   const auto last = std::exchange(numbers[{news.reliable, news.topic}], news.number);
-  const auto missed = last != 0 && news.number > last + 1 ? news.number - last - 1 : 0;
-  ctx_.stats.topics_missed += news.reliable ? 0 : missed;
-  return missed;
+  if (last == 0 || news.number <= last + 1) return;
+  const Missed loss{news.topic, from, news.number - last - 1, news.reliable, true};
+  if (!news.reliable) meter_.count(LossPlace::link, loss, from.str());
+  lose_(TopicGap::of(loss));
+}
+
+void TopicReceiver::raise(TopicOrders& orders) const {
+  const auto raise_one = [&](NodeId publisher, bool reliable, std::uint64_t order) {
+    if (order == 0) return;
+    auto& known = orders[{publisher, reliable}];
+    known = std::max(known, order);
+  };
+  for (const auto& [publisher, stream] : streams_) {
+    raise_one(publisher, true, stream.reliable);
+    raise_one(publisher, false, stream.lossy);
+  }
 }
 
 std::uint64_t TopicReceiver::reliable_order(NodeId publisher) const {

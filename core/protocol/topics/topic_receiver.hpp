@@ -1,5 +1,6 @@
-// TopicReceiver: how far this node has had the publications of each node, its own too. It passes each one on
-// once and in order, and asks for reliable ones that are missing. Loop thread.
+// TopicReceiver: how far this node has had the publications of each node, its own too. It passes each
+// publication or gap on once and in order. A node up to 0.4 publishes over PUB, so it has to be asked for the
+// reliable publications that are missing, and only its numbers show a loss. Loop thread.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
+#include "core/protocol/topics/loss_meter.hpp"
 #include "core/protocol/topics/topic_log.hpp"
 
 namespace processhub::protocol {
@@ -17,6 +19,7 @@ namespace processhub::protocol {
 class TopicReceiver {
  public:
   using Deliver = std::function<void(NodeId publisher, TopicNews&& news)>;
+  using Lose = std::function<void(const TopicGap& gap)>;
   struct Position {
     std::uint64_t reliable = 0;  ///< all up to this order are delivered or lost
     std::uint64_t lossy = 0;
@@ -24,21 +27,23 @@ class TopicReceiver {
     std::uint64_t known = 0;  ///< how many reliable ones there are at least
   };
 
-  TopicReceiver(Context& context, Links& links, Deliver deliver);
+  TopicReceiver(Context& context, Links& links, LossMeter& meter, Deliver deliver, Lose lose);
 
   void on_own(const TopicNews& news);
   void on(NodeId from, TopicNews&& news);
   void on(NodeId from, const TopicMark& mark);
   void on(NodeId from, TopicReplay&& replay);
-  /// How many publications on its topic were lost right before this one.
-  std::uint64_t count_lost_before(NodeId from, const TopicNews& news, bool is_wanted);
+  /// For an older publisher: passes on the gap before this publication on its topic, if there is one.
+  void check_number(NodeId from, const TopicNews& news, bool is_wanted);
 
   std::uint64_t reliable_order(NodeId publisher) const;
+  /// Raises each order to what has come here.
+  void raise(TopicOrders& orders) const;
   template <class Visit>
   void each_publisher(Visit visit) const {
     for (const auto& [publisher, stream] : streams_) visit(publisher, static_cast<const Position&>(stream));
   }
-  /// None of its reliable publications is known to be missing.
+  /// None of its publications is known to be missing.
   bool has_all_of(NodeId peer) const;
 
   void on_left(NodeId peer);
@@ -56,6 +61,8 @@ class TopicReceiver {
     /// The newest number by kind and topic: of all reliable topics, and of the lossy ones with a subscriber.
     std::map<std::pair<bool, std::string>, std::uint64_t> numbers{};
     Time ask_due = kNever;
+    std::uint64_t known_lossy = 0;
+    bool has_outbox = false;  ///< its publisher sends all in order, and reports each drop
     bool is_forgotten = false;
   };
 
@@ -63,11 +70,17 @@ class TopicReceiver {
   static void keep_early(Stream& stream, TopicNews&& news);
   void take_early(NodeId from, Stream& stream);
   void look_for_gap(NodeId from, Stream& stream);
+  void begin(NodeId from, Stream& stream, const TopicReplay& replay);
+  void take_gap(NodeId from, Stream& stream, TopicGap gap);
+  /// The publications up to this order will not come, and their topics are unknown.
+  void skip(NodeId from, Stream& stream, bool reliable, std::uint64_t upto);
   void deliver(NodeId from, Stream& stream, TopicNews&& news);
 
   Context& ctx_;
   Links& links_;
+  LossMeter& meter_;
   const Deliver deliver_;
+  const Lose lose_;
   std::map<NodeId, Stream> streams_{};
 };
 

@@ -1,18 +1,26 @@
 #include "core/protocol/topics/topic_sender.hpp"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutation.hpp"
+#include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol {
 
 namespace {
 
-constexpr Duration kFirstMark = std::chrono::milliseconds(50);
-constexpr Duration kLastMark = std::chrono::seconds(5);
+/// A peer that has acknowledged nothing for so long holds up no publisher.
+constexpr Duration kUnresponsive = std::chrono::seconds(1);
+constexpr Duration kLossyKept = std::chrono::seconds(10);  // for a peer that is down
+/// A peer's start is known only from a hello, which has taken some time to come.
+constexpr Duration kHelloTransit = std::chrono::milliseconds(100);
 
 }  // namespace
 
-TopicNews TopicSender::publish(event::PublishTopic&& e) {
-  if (numbers_.size() >= kMostCountedTopics) numbers_.clear();  // they begin anew
+TopicNews TopicSender::number(event::PublishTopic&& e) {
+  if (numbers_.size() >= kMostCountedTopics) numbers_.clear();
   TopicNews news;
   news.number = ++numbers_[{e.reliable, e.topic}];
   news.topic = std::move(e.topic);
@@ -20,43 +28,170 @@ TopicNews TopicSender::publish(event::PublishTopic&& e) {
   news.body = std::move(e.body);
   news.reliable = e.reliable;
   news.order = e.reliable ? ++reliable_ : ++lossy_;
-  publications_.publish(news);
-  // The last one may be lost, and nobody would notice: marks follow, ever more rarely.
-  if (news.reliable) mark_wait_ = kFirstMark;
-  if (news.reliable) mark_due_ = ctx_.now + mark_wait_;
   return news;
 }
 
-void TopicSender::on(NodeId from, const TopicAsk& ask) {
-  const auto kept = own_.first(ctx_.self(), reliable_ + 1);
-  const auto since = since_.contains(from) ? since_.at(from) + 1 : 1;
-  TopicReplay replay;
-  replay.first = std::max({ask.from, kept, since});
-  replay.before_your_time = replay.first == since && since > ask.from;
-  std::size_t bytes = 0;
-  own_.after(ctx_.self(), replay.first - 1, [&](const auto& item) {
-    replay.news.push_back(item->news());
-    bytes += size_of(replay.news.back());
-    return bytes < kReplayBytes;
-  });
-  links_.send(from, Lane::data, replay, Sending::in_flow(0));
+void TopicSender::send(const TopicLog::Item& publication) {
+  if (ctx_.tap != nullptr && !ctx_.identity.pub_endpoint.empty())
+    ctx_.tap->note(
+        {Hop::sent, "topic", {}, {}, publication->message, publication->topic, 0, publication->body});
+  const auto limit = ctx_.config.topic_buffer_bytes;
+  for (auto& known : feeds_) {
+    const auto peer = known.first;
+    auto& feed = known.second ? *known.second : open(peer);
+    wake(peer, feed);
+    feed.outbox.make_room(feed.is_down ? limit / 4 : limit,
+                          [&](const TopicMessage&) { note_drop(peer, feed); });
+    feed.outbox.push(publication);
+  }
 }
 
-/// A newcomer gets what is published from now on; one whose session only broke, what it lacks.
-void TopicSender::on_session_up(NodeId peer) {
-  since_.try_emplace(peer, reliable_);
-  tell_mark(peer);
+/// Without a session its limit is unknown, so gaps must fit the smallest one.
+TopicSender::Feed& TopicSender::open(NodeId peer) {
+  constexpr std::uint64_t kShortestLimit = 64 << 10;
+  const auto longest = links_.has_session(peer) ? links_.facts_of(peer).longest_message : kShortestLimit;
+  return *(feeds_.at(peer) = std::make_unique<Feed>(Feed{Outbox(longest)}));
 }
+
+void TopicSender::wake(NodeId peer, Feed& feed) {
+  if (feed.outbox.empty() && busy_.try_emplace(peer, &feed).second) feed.last_progress = ctx_.now;
+}
+
+/// The peer counts the loss when it gets the gap. It may never return, so the publisher logs it too.
+void TopicSender::note_drop(NodeId peer, Feed& feed) {
+  if (std::exchange(feed.has_dropped, true)) return;
+  const auto* cause =
+      feed.is_down ? "that node is down" : "they exceed topic_buffer_bytes, or max_message_size";
+  ctx_.log(LogPart::links, LogLevel::warn, "publications for " + peer.str() + " are dropped: " + cause);
+}
+
+// -- peers
+
+void TopicSender::on_session_up(NodeId peer) {
+  const auto [known, is_new] = feeds_.try_emplace(peer);
+  if (!has_published()) return;
+  auto& feed = known->second ? *known->second : open(peer);
+  busy_.try_emplace(peer, &feed);
+  feed.outbox.rewind();
+  feed.has_begun = feed.is_down = false;
+  feed.last_progress = ctx_.now;
+  if (is_new && !mutated(Mutation::joiner_owes_nothing)) add_backlog(peer);
+}
+
+void TopicSender::add_backlog(NodeId peer) {
+  auto& outbox = feeds_.at(peer)->outbox;
+  const auto self = ctx_.self();
+  const auto since = std::max(links_.facts_of(peer).started - kHelloTransit, ctx_.now - kOwedToNewcomers);
+  const auto first = own_.first_since(self, since, reliable_ + 1);
+  if (own_.evicted_until() >= since) outbox.push(TopicGap::of({{}, self, first - 1, true, false}));
+  own_.after(self, first - 1, [&](const TopicLog::Item& item) { return outbox.push(item), true; });
+}
+
+/// All that the peer can still get is in its outbox. It only has to learn where that begins.
+void TopicSender::on(NodeId from, const TopicAsk& ask) {
+  const auto known = feeds_.find(from);
+  if (known == feeds_.end() || !known->second) return;
+  auto& feed = *known->second;
+  if (ask.from >= feed.outbox.first_order(true, reliable_ + 1)) return;
+  wake(from, feed);
+  feed.has_begun = false;
+}
+
+void TopicSender::on_left(NodeId peer) {
+  busy_.erase(peer);
+  feeds_.erase(peer);
+  update_gate();
+}
+
+void TopicSender::purge() {
+  std::vector<NodeId> gone;
+  for (const auto& [peer, feed] : feeds_)
+    if (!membership_.members().contains(peer) || membership_.has_left(peer)) gone.push_back(peer);
+  for (const auto peer : gone)
+    if (!links_.has_session(peer)) on_left(peer);
+}
+
+// -- sending
+
+void TopicSender::flush_busy() {
+  for (auto next = busy_.begin(); next != busy_.end();) {
+    const auto peer = next->first;
+    auto& feed = *next->second;
+    const auto* session = links_.session_of(peer);
+    feed.is_down = session == nullptr && !membership_.is_up(peer);
+    if (feed.is_down)
+      feed.outbox.expire_lossy(ctx_.now - kLossyKept, [&](const TopicMessage&) { note_drop(peer, feed); });
+    if (session != nullptr) {
+      if (feed.outbox.acknowledge(session->feed_acknowledged())) feed.last_progress = ctx_.now;
+      if ((!feed.has_begun || feed.outbox.has_unsent()) && session->wants_feed()) fill_session(peer, feed);
+    }
+    const bool is_done = feed.has_begun && feed.outbox.empty();
+    feed.has_dropped = feed.has_dropped && !is_done;
+    next = is_done ? busy_.erase(next) : std::next(next);
+  }
+  update_gate();
+}
+
+void TopicSender::fill_session(NodeId peer, Feed& feed) {
+  auto& session = *links_.session_for_sending(peer);
+  auto& outbox = feed.outbox;
+  if (!std::exchange(feed.has_begun, true)) {
+    scratch_ = encode_body(TopicReplay{.first = outbox.first_order(true, reliable_ + 1),
+                                       .before_your_time = true,
+                                       .first_lossy = outbox.first_order(false, lossy_ + 1)});
+    session.feed(message_kind<TopicReplay>(), scratch_);
+  }
+  const auto longest = links_.facts_of(peer).longest_message;
+  while (outbox.has_unsent() && session.wants_feed()) {
+    const auto& entry = outbox.next();
+    entry.item ? put_news(scratch_, *entry.item, {}, 0) : put_gap(scratch_, *entry.gap);
+    if (entry.item && scratch_.size() > longest) {
+      outbox.drop_next();
+      note_drop(peer, feed);
+    } else {
+      outbox.mark_sent(
+          session.feed(entry.item ? message_kind<TopicNews>() : message_kind<TopicReplay>(), scratch_));
+    }
+  }
+}
+
+bool TopicSender::is_responsive(NodeId peer, const Feed& feed) const {
+  return ctx_.now < feed.last_progress + kUnresponsive && links_.has_session(peer);
+}
+
+/// The other three quarters are for publishers that cannot be refused, and for the command queue.
+void TopicSender::update_gate() {
+  using State = PublishGate::State;
+  const auto is_behind = [this](const auto& busy) {
+    return busy.second->outbox.bytes() >= ctx_.config.topic_buffer_bytes / 4 &&
+           is_responsive(busy.first, *busy.second);
+  };
+  if (gate_.state() != State::closed)
+    gate_.set(std::ranges::any_of(busy_, is_behind) ? State::peer_is_behind : State::open);
+}
+
+// -- leaving
 
 void TopicSender::tell_mark(NodeId peer) {
-  if (reliable_ > 0) links_.send(peer, Lane::control, TopicMark{reliable_});
+  if (has_published()) links_.send(peer, Lane::control, TopicMark{reliable_, lossy_});
 }
 
-void TopicSender::tick() {
-  if (ctx_.now < mark_due_) return;
-  publications_.publish(TopicMark{reliable_});
-  mark_wait_ = std::min(mark_wait_ * 2, kLastMark);
-  mark_due_ = ctx_.now + mark_wait_;
+bool TopicSender::is_sending() const {
+  return std::ranges::any_of(busy_,
+                             [this](const auto& busy) { return is_responsive(busy.first, *busy.second); });
+}
+
+bool TopicSender::has_unsent() const {
+  return std::ranges::any_of(busy_, [this](const auto& busy) {
+    return busy.second->outbox.has_unsent() && links_.has_session(busy.first);
+  });
+}
+
+bool TopicSender::owes_strangers() const {
+  if (own_.first_since(ctx_.self(), ctx_.now - kOwedToNewcomers, 0) == 0) return false;
+  return !membership_.joined() || std::ranges::any_of(membership_.members(), [](const auto& member) {
+    return member.second.liveness == Liveness::known;
+  });
 }
 
 }  // namespace processhub::protocol

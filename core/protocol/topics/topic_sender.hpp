@@ -1,39 +1,79 @@
-// TopicSender: numbers what is published on this node, and sends it to the other nodes. Loop thread.
+// TopicSender: numbers what is published on this node, and keeps an Outbox for each other node. Loop thread.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 
-#include "core/protocol/links/publications.hpp"
-#include "core/protocol/topics/topic_log.hpp"
+#include "core/protocol/membership/membership.hpp"
+#include "core/protocol/topics/outbox.hpp"
+#include "core/protocol/topics/publish_gate.hpp"
 
 namespace processhub::protocol {
 
 class TopicSender {
  public:
-  TopicSender(Context& context, Publications& publications, Links& links, const TopicLog& own)
-      : ctx_(context), publications_(publications), links_(links), own_(own) {}
+  /// A peer gets the reliable publications since its own start, but none that are older than this.
+  static constexpr Duration kOwedToNewcomers = std::chrono::seconds(30);
 
-  TopicNews publish(event::PublishTopic&& publication);
+  TopicSender(Context& context, Links& links, const Membership& membership, const TopicLog& own)
+      : ctx_(context), links_(links), membership_(membership), own_(own) {}
+
+  TopicNews number(event::PublishTopic&& publication);
+  void send(const TopicLog::Item& publication);
+  /// In each turn, before the links are flushed.
+  void flush() {
+    if (!busy_.empty()) flush_busy();
+  }
+  const PublishGate& gate() const { return gate_; }
+
   void on(NodeId from, const TopicAsk& ask);
   void on_session_up(NodeId peer);
-  void on_left(NodeId peer) { since_.erase(peer); }
-  /// How many reliable ones were published here: the peer asks for those that it lacks.
+  void on_left(NodeId peer);
+  /// Frees the outboxes of nodes that cannot return.
+  void purge();
+
+  // -- for a node that leaves
+  void close_gate() { gate_.set(PublishGate::State::closed); }
+  /// Tells the peer how many publications there are, so that it can report those that do not come.
   void tell_mark(NodeId peer);
-  void tick();
-  Time next_deadline() const { return mark_due_; }
+  /// A responsive peer has yet to acknowledge publications.
+  bool is_sending() const;
+  /// For a peer with a session.
+  bool has_unsent() const;
+  /// A node that this one has not met yet would be owed publications.
+  bool owes_strangers() const;
 
  private:
+  struct Feed {
+    Outbox outbox;
+    bool has_begun = false;  ///< in the present session
+    bool is_down = false;
+    bool has_dropped = false;  ///< since the outbox was empty
+    Time last_progress{};
+  };
+
+  bool has_published() const { return reliable_ + lossy_ > 0; }
+  Feed& open(NodeId peer);
+  void add_backlog(NodeId peer);
+  void wake(NodeId peer, Feed& feed);
+  void note_drop(NodeId peer, Feed& feed);
+  bool is_responsive(NodeId peer, const Feed& feed) const;
+  void flush_busy();
+  void fill_session(NodeId peer, Feed& feed);
+  void update_gate();
+
   Context& ctx_;
-  Publications& publications_;
   Links& links_;
+  const Membership& membership_;
   const TopicLog& own_;
   std::map<std::pair<bool, std::string>, std::uint64_t> numbers_{};  ///< by kind and topic
   std::uint64_t lossy_ = 0;
   std::uint64_t reliable_ = 0;
-  std::map<NodeId, std::uint64_t> since_{};  ///< how many reliable ones there were when a node was met
-  Time mark_due_ = kNever;
-  Duration mark_wait_{};
+  std::map<NodeId, std::unique_ptr<Feed>> feeds_{};  ///< of all peers that were met; null until it publishes
+  std::map<NodeId, Feed*> busy_{};                   ///< with something to send, or to be acknowledged
+  PublishGate gate_{};
+  Bytes scratch_{};
 };
 
 }  // namespace processhub::protocol

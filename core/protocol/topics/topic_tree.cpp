@@ -57,6 +57,13 @@ void TopicTree::remove_all(const Subscriber& subscriber) {
   patterns_.erase(known);
 }
 
+std::vector<Subscriber> TopicTree::subscribers() const {
+  std::vector<Subscriber> all;
+  all.reserve(patterns_.size());
+  for (const auto& [subscriber, patterns] : patterns_) all.push_back(subscriber);
+  return all;
+}
+
 const std::set<std::string>& TopicTree::patterns_of(const Subscriber& subscriber) const {
   static const std::set<std::string> none;
   const auto known = patterns_.find(subscriber);

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/protocol/event.hpp"
 
@@ -24,6 +25,7 @@ class TopicTree {
   bool knows(const Subscriber& subscriber) const { return patterns_.contains(subscriber); }
   /// Each once, in order.
   std::set<Subscriber> match(std::string_view topic) const;
+  std::vector<Subscriber> subscribers() const;
   const std::set<std::string>& patterns_of(const Subscriber& subscriber) const;
 
  private:

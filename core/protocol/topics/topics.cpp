@@ -6,11 +6,13 @@
 
 namespace processhub::protocol {
 
-Topics::Topics(Context& context, Publications& publications, Links& links)
+Topics::Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor)
     : ctx_(context),
       links_(links),
-      receiver_(context, links, std::bind_front(&Topics::deliver, this)),
-      sender_(context, publications, links, history_.own()) {}
+      receiver_(context, links, meter_, std::bind_front(&Topics::deliver, this),
+                std::bind_front(&Topics::lose, this)),
+      sender_(context, links, membership, history_.own()),
+      workers_({context, links, membership, supervisor, tree_, receiver_, history_, meter_}) {}
 
 // -- requests
 
@@ -21,26 +23,32 @@ void Topics::on(event::PublishTopic&& e) {
 
 Result<void> Topics::publish(event::PublishTopic&& e) {
   if (auto good = check_publication(e.topic, e.message, e.body); !good) return good;
-  auto news = sender_.publish(std::move(e));
+  auto news = sender_.number(std::move(e));
   receiver_.on_own(news);
-  deliver(ctx_.self(), std::move(news));
+  if (!news.reliable) history_.note_lossy(ctx_.self(), news);
+  const auto publication = NumberedTopic::of(std::move(news), ctx_.self(), ctx_.now);
+  fan_out(tree_.match(publication->topic), publication);
+  sender_.send(publication);
   return {};
 }
 
-void Topics::on(const event::SubscribeTopic& e, const LocalChild* child) {
-  if (e.kind != SubscriberKind::worker) return tree_.add({e.kind, e.key}, e.pattern);
-  if (child != nullptr) workers_.on(e, *child);
+void Topics::on(const event::SubscribeTopic& e) {
+  e.kind == SubscriberKind::worker ? workers_.on(e) : tree_.add({e.kind, e.key}, e.pattern);
 }
 
 void Topics::on(const event::UnsubscribeTopic& e) {
+  if (e.kind == SubscriberKind::worker) return workers_.on(e);
   if (e.pattern.empty()) return tree_.remove_all({e.kind, e.key});
   tree_.remove({e.kind, e.key}, e.pattern);
 }
 
 bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
   const bool subscribe = request.verb == "subscribe";
-  if (!subscribe && request.verb != "publish") return false;
-  const auto done = subscribe ? clients_.subscribe(client, request) : on_client_publish(client, request);
+  const bool publishes = request.verb == "publish";
+  if (!subscribe && !publishes && request.verb != "missed") return false;
+  const auto done = publishes   ? on_client_publish(client, request)
+                    : subscribe ? clients_.subscribe(client, request)
+                                : clients_.count_missed(client, request);
   auto reply = reply_to(request, done);
   if (subscribe && done) reply.body = encode_named(Subscribed{true});
   links_.clients().send(client, reply);
@@ -60,41 +68,74 @@ Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& reque
 void Topics::deliver(NodeId publisher, TopicNews&& news) {
   if (!news.reliable) history_.note_lossy(publisher, news);
   const auto subscribers = tree_.match(news.topic);
-  const auto missed =
-      publisher != ctx_.self() ? receiver_.count_lost_before(publisher, news, !subscribers.empty()) : 0;
+  receiver_.check_number(publisher, news, !subscribers.empty());
   if (subscribers.empty() && !news.reliable) return;
   const auto publication = NumberedTopic::of(std::move(news), publisher, ctx_.now);
-  publication->missed = missed;
-  history_.add(publication);
-  for (const auto& subscriber : subscribers) hand_out(subscriber, publication);
+  publication->missed = repeats_.take_repeat(*publication);
+  fan_out(subscribers, publication);
 }
 
-void Topics::hand_out(const Subscriber& to, const TopicLog::Item& publication) {
+void Topics::fan_out(const std::set<Subscriber>& subscribers,
+                     const std::shared_ptr<NumberedTopic>& publication) {
+  history_.add(publication);
+  const TopicLog::Item item = publication;
+  for (const auto& [kind, key] : subscribers) {
+    switch (kind) {
+      case SubscriberKind::program:
+        ctx_.emit(effect::TopicDelivery{key, item});
+        break;
+      case SubscriberKind::worker:
+        workers_.offer(key, item);
+        break;
+      case SubscriberKind::client:
+        clients_.offer(key, item);
+    }
+  }
+}
+
+/// Each subscriber gets the counts that concern it. A gap without counts goes to all, because it matters to
+/// those whose position is within it.
+void Topics::lose(const TopicGap& gap) {
+  std::map<Subscriber, std::vector<TopicGap::Count>> counts;
+  if (gap.counts.empty())
+    for (const auto& subscriber : tree_.subscribers()) counts.try_emplace(subscriber);
+  for (const auto& count : gap.counts) {
+    if (count.topic.empty()) {
+      for (const auto& subscriber : tree_.subscribers()) counts[subscriber].push_back(count);
+      continue;
+    }
+    const auto subscribers = tree_.match(count.topic);
+    for (const auto& subscriber : subscribers) counts[subscriber].push_back(count);
+    if (!subscribers.empty())
+      repeats_.add_repeat({count.topic, gap.publisher, count.count, gap.reliable, true});
+  }
+  for (auto& [subscriber, own] : counts)
+    report(subscriber, {gap.publisher, gap.reliable, gap.after, gap.upto, std::move(own)});
+}
+
+void Topics::report(const Subscriber& to, TopicGap gap) {
   switch (to.first) {
     case SubscriberKind::program:
-      return ctx_.emit(effect::TopicDelivery{to.second, publication});
+      for (auto& loss : gap.losses_after(0)) ctx_.emit(effect::TopicLoss{to.second, std::move(loss)});
+      return;
     case SubscriberKind::worker:
-      return workers_.hand_to_worker(to.second, publication);
+      return workers_.offer(to.second, gap);
     case SubscriberKind::client:
-      return clients_.offer(to.second, publication);
+      return clients_.offer(to.second, std::move(gap));
   }
 }
 
 // -- peers and time
 
-void Topics::on_session_up(NodeId peer) {
-  history_.backlog().on_session_up(peer, ctx_.now);
-  sender_.on_session_up(peer);
-}
-
 void Topics::on_left(NodeId peer) {
   sender_.on_left(peer);
-  history_.backlog().on_left(peer);
   receiver_.on_left(peer);
 }
 
 void Topics::purge() {
+  sender_.purge();
   workers_.purge();
+  history_.backlog().purge(ctx_.now);
   for (const auto publisher : receiver_.purge()) history_.forget(publisher);
 }
 
@@ -103,12 +144,11 @@ void Topics::tick() {
   workers_.tick();
   clients_.tick();
   meter_.tick();
-  sender_.tick();
 }
 
 Time Topics::next_deadline() const {
   return std::min({receiver_.next_deadline(), workers_.next_deadline(), clients_.next_deadline(),
-                   meter_.next_deadline(), sender_.next_deadline()});
+                   meter_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

@@ -1,5 +1,5 @@
 // Topics: the patterns of all subscribers on this node. It passes each publication, from here or from another
-// node, to those that match. Loop thread.
+// node, and each gap in them, to the subscribers that match. Loop thread.
 #pragma once
 
 #include "core/protocol/topics/client_feeds.hpp"
@@ -11,24 +11,24 @@ namespace processhub::protocol {
 
 class Topics {
  public:
-  Topics(Context& context, Publications& publications, Links& links);
+  Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor);
 
   TopicSender& sender() { return sender_; }
   TopicReceiver& receiver() { return receiver_; }
   TopicHistory& history() { return history_; }
   WorkerCursors& workers() { return workers_; }
+  ClientFeeds& clients() { return clients_; }
 
   void on(event::PublishTopic&& publish);
-  /// `child`: of the worker that subscribes; null if that has ended since.
-  void on(const event::SubscribeTopic& subscribe, const LocalChild* child);
+  void on(const event::SubscribeTopic& subscribe);
   void on(const event::UnsubscribeTopic& unsubscribe);
   void on(const event::PublicationsDropped& e) { meter_.count(e.place, e.count, e.subscriber); }
   /// False: its verb does not concern topics.
   bool on_client(std::uint64_t client, AdminRequest& request);
 
-  void on_session_up(NodeId peer);
   void on_left(NodeId peer);
   void purge();
+  void flush() { sender_.flush(), clients_.flush(); }
   void tick();
   Time next_deadline() const;
 
@@ -36,7 +36,9 @@ class Topics {
   Result<void> publish(event::PublishTopic&& publish);
   Result<void> on_client_publish(std::uint64_t client, AdminRequest& request);
   void deliver(NodeId publisher, TopicNews&& news);
-  void hand_out(const Subscriber& to, const TopicLog::Item& publication);
+  void fan_out(const std::set<Subscriber>& subscribers, const std::shared_ptr<NumberedTopic>& publication);
+  void lose(const TopicGap& gap);
+  void report(const Subscriber& to, TopicGap gap);
 
   Context& ctx_;
   Links& links_;
@@ -45,8 +47,9 @@ class Topics {
   TopicReceiver receiver_;
   TopicHistory history_{ctx_, receiver_};
   TopicSender sender_;
-  WorkerCursors workers_{ctx_, links_, tree_, receiver_, history_};
-  ClientFeeds clients_{ctx_, links_, tree_, history_};
+  WorkerCursors workers_;
+  ClientFeeds clients_{ctx_, links_.clients(), tree_, receiver_, history_, meter_};
+  Losses repeats_{};  ///< of the links, for `missed` of the next publication
 };
 
 }  // namespace processhub::protocol

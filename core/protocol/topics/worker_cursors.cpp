@@ -3,317 +3,308 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.hpp"
+#include "processhub/message.hpp"
+
 namespace processhub::protocol {
 
 namespace {
-/// A node that runs an older version does not say what a child had there.
-constexpr Duration kPlacePatience = std::chrono::seconds(1);
-/// For the next life of a worker.
-constexpr Duration kKept = std::chrono::minutes(1);
-/// Of a publisher that is gone. The worker may have had older ones, on a node that has forgotten it since.
-constexpr Duration kOldestOwed = kKept / 2;
+
+/// A worker that subscribes after its start may be about to subscribe to more.
+constexpr Duration kMoreSubscriptions = std::chrono::milliseconds(10);
+/// Reports share the mailbox with publications, so losses are summed up for this long.
+constexpr Duration kBetweenReports = std::chrono::milliseconds(100);
+constexpr std::size_t kReportsAtOnce = 256;
+
+/// An entity has no cursor for its next activation. Its lossy publications go on as casts, unless it is
+/// durable.
+std::vector<PostedMessage> take_own(std::vector<PostedMessage>& leftovers, const LocalChild& child) {
+  const bool keeps_lossy = child.is_entity() && !child.durable();
+  const auto stays = [&](const PostedMessage& message) {
+    return !message.is_for_subscriber() ||
+           (keeps_lossy && message.topic() != nullptr && !message.topic()->reliable);
+  };
+  const auto own = std::stable_partition(leftovers.begin(), leftovers.end(), stays);
+  std::vector<PostedMessage> taken(std::make_move_iterator(own), std::make_move_iterator(leftovers.end()));
+  leftovers.erase(own, leftovers.end());
+  return taken;
+}
+
 }  // namespace
 
-/// All that has come here, and what `more` says beyond that.
-WorkerCursors::Had WorkerCursors::had_by_now(Had more) const {
-  const auto at_least = [&](NodeId publisher, std::uint64_t order) {
-    auto& had = more[publisher];
-    had = std::max(had, order);
-  };
-  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
-    if (at.reliable > 0) at_least(publisher, at.reliable);
-  });
-  return more;
+WorkerCursors::WorkerCursors(Parts parts)
+    : ctx_(parts.context),
+      membership_(parts.membership),
+      supervisor_(parts.supervisor),
+      tree_(parts.tree),
+      receiver_(parts.receiver),
+      history_(parts.history),
+      meter_(parts.meter),
+      transfers_(parts.context, parts.links, parts.history.backlog(), parts.meter) {}
+
+// -- subscriptions
+
+WorkerCursors::Subscription* WorkerCursors::find(const Uid& uid) {
+  const auto key = keys_.find(uid);
+  return key != keys_.end() ? &subscriptions_.at(key->second) : nullptr;
 }
 
-/// It was not handled, and neither is what came after it.
-void WorkerCursors::take_back(Had& had, const NumberedTopic& news) {
-  const auto before = news.order - 1;
-  const auto [at, fresh] = had.try_emplace(news.publisher, before);
-  if (!fresh) at->second = std::min(at->second, before);
+WorkerCursors::Subscription* WorkerCursors::find_serial(std::uint64_t serial) {
+  const auto* child = keys_.empty() ? nullptr : supervisor_.find_serial(serial);
+  auto* known = child != nullptr ? find(child->uid) : nullptr;
+  return known != nullptr && known->serial == serial ? known : nullptr;
 }
 
-void WorkerCursors::on(const event::SubscribeTopic& e, const LocalChild& child) {
-  tree_.add({e.kind, e.key}, e.pattern);
-  const auto [at, fresh] = listeners_.try_emplace(e.key);
-  if (!fresh) return;
-  auto& listener = at->second;
-  listener.uid = child.uid;
-  listener.since = ctx_.now;
-  if (child.state == LocalState::running) {  // from now on
-    listener.up = listener.placed = listener.begun = true;
-    return;
-  }
-  auto before = parted_.extract(child.uid);
-  if (!before.empty() && ctx_.now < before.mapped().until) {
-    listener.had = std::move(before.mapped().had);
-    listener.since = before.mapped().since;
-    listener.undone = std::move(before.mapped().undone);
-    listener.placed = before.mapped().placed;
-  } else {
-    listener.had = had_by_now({});
-    listener.placed = child.epoch <= 1;  // else it may have been elsewhere
-  }
-  if (listener.placed) return;
-  listener.until = ctx_.now + kPlacePatience;
-  unplaced_.emplace(listener.until, e.key);
+const LocalChild* WorkerCursors::active_child(const Uid& uid) const {
+  const auto* child = supervisor_.find(uid);
+  return child != nullptr && !child->follows() ? child : nullptr;
 }
+
+/// The losses of a cursor travel twice in one message.
+WorkerCursors::Subscription& WorkerCursors::add(const Uid& uid) {
+  const auto& config = ctx_.config;
+  const WorkerCursor::Limits limits{
+      std::max(1U, config.mailbox_limit), config.mailbox_bytes, config.mailbox_policy == "drop_oldest",
+      std::min<std::uint64_t>(LossCounts::kMostBytes, config.max_message_size / 4)};
+  const auto key = keys_[uid] = ++last_key_;
+  auto& added = subscriptions_.emplace(key, Subscription{key, uid, WorkerCursor(limits)}).first->second;
+  added.since = ctx_.now;
+  added.expires = ctx_.now + kKept;
+  return added;
+}
+
+/// A child in a later epoch may have subscribed on another node before.
+WorkerCursors::Subscription& WorkerCursors::add_for(const LocalChild& child) {
+  auto& added = add(child.uid);
+  const bool has_past = !child.is_entity() && (child.epoch > 1 || supervisor_.is_prepared(child.uid));
+  if (has_past && child.state != LocalState::running) {
+    await_place(added, kPlacePatience);
+  } else if (has_past) {
+    added.takes_late_place = child.reason == RunReason::move;
+    if (child.reason == RunReason::takeover) lose(added, {.reliable = true});
+  }
+  return added;
+}
+
+void WorkerCursors::erase(Subscription& subscription) {
+  tree_.remove_all(subscription.subscriber());
+  keys_.erase(subscription.uid);
+  subscriptions_.erase(std::uint64_t{subscription.key});
+}
+
+void WorkerCursors::attach(Subscription& subscription, const LocalChild& child) {
+  if (std::exchange(subscription.serial, child.serial) != child.serial) {
+    subscription.expires = kNever;
+    subscription.to = {};
+  }
+  if (subscription.is_up || child.state != LocalState::running) return;
+  subscription.is_up = true;
+  subscription.is_told = false;
+  subscription.to = {};
+  if (subscription.awaits_place()) await_place(subscription, kPlacePatience);
+  if (!subscription.inherited.empty() || subscription.is_behind)
+    wake(subscription, subscription.expires = ctx_.now + kKept);
+  wake(subscription, ctx_.now);
+}
+
+bool WorkerCursors::has_subscribed(const Subscription& subscription) const {
+  return tree_.patterns_of(subscription.subscriber()).size() > subscription.inherited.size();
+}
+
+void WorkerCursors::end_inherited(Subscription& subscription, bool may_subscribe_later) {
+  for (const auto& pattern : subscription.inherited.end(may_subscribe_later))
+    tree_.remove(subscription.subscriber(), pattern);
+}
+
+void WorkerCursors::on(const event::SubscribeTopic& e) {
+  const auto* child = supervisor_.find_serial(e.key);
+  if (child == nullptr) return;
+  auto* known = find(child->uid);
+  auto& subscription = known != nullptr ? *known : add_for(*child);
+  subscription.wants_reports = e.wants_reports;
+  subscription.cursor.losses().set_reporting(e.wants_reports);
+  tree_.add(subscription.subscriber(), e.pattern);
+  for (const auto& loss : subscription.inherited.renew(e.pattern)) lose(subscription, loss);
+  attach(subscription, *child);
+  if (subscription.is_up && !subscription.is_live)
+    wake(subscription, subscription.inherited.empty() ? ctx_.now : ctx_.now + kMoreSubscriptions);
+}
+
+void WorkerCursors::on(const event::UnsubscribeTopic& e) {
+  const auto* child = supervisor_.find_serial(e.key);
+  auto* subscription = child != nullptr ? find(child->uid) : nullptr;
+  if (subscription == nullptr) return;
+  subscription->inherited.remove(e.pattern);
+  tree_.remove(subscription->subscriber(), e.pattern);
+}
+
+// -- the life of a worker
 
 void WorkerCursors::on_worker_up(std::uint64_t serial) {
-  const auto at = listeners_.find(serial);
-  if (at == listeners_.end()) return;
-  at->second.up = true;
-  if (at->second.placed && !at->second.begun) begin(serial, at->second);
-}
-
-/// Gets what came since `had`, and from then on what comes.
-void WorkerCursors::begin(std::uint64_t serial, Listener& listener) {
-  listener.begun = true;
-  listener.to = {};
-  for (auto& message : std::exchange(listener.undone, {}))
-    ctx_.emit(effect::Post{serial, std::move(message), listener.uid});
-  const auto& patterns = tree_.patterns_of({SubscriberKind::worker, serial});
-  if (patterns.empty()) return;
-  const auto offer = [&](const TopicLog::Item& item) {
-    const auto wants = [&](const std::string& pattern) { return topic_matches(pattern, item->topic); };
-    if (std::ranges::any_of(patterns, wants)) post(serial, listener.uid, item);
-    return true;
-  };
-  for (auto& [publisher, order] : listener.had) {
-    for (const auto& item : history_.backlog().before(log_of(publisher), {publisher, order})) {
-      offer(item);
-      order = item->order;
-    }
-  }
-  const auto hand_out = [&](const TopicLog& log, NodeId publisher) {
-    const auto had = listener.had.find(publisher);
-    log.after(publisher, had == listener.had.end() ? 0 : had->second, offer);
-  };
-  history_.own().each_publisher([&](NodeId publisher) { hand_out(history_.own(), publisher); });
-  history_.others().each_publisher([&](NodeId publisher) { hand_out(history_.others(), publisher); });
-  std::erase_if(listener.had,
-                [&](const auto& had) { return had.second <= receiver_.reliable_order(had.first); });
-}
-
-void WorkerCursors::post(std::uint64_t serial, const Uid& uid,
-                         const std::shared_ptr<const NumberedTopic>& news) {
-  PostedMessage message;
-  message.message = news->message;
-  message.body = news->body;
-  message.topic = news;
-  ctx_.emit(effect::Post{serial, std::move(message), uid});
-}
-
-void WorkerCursors::hand_to_worker(std::uint64_t serial, const std::shared_ptr<const NumberedTopic>& news) {
-  const auto at = listeners_.find(serial);
-  if (at == listeners_.end()) return;
-  const auto& listener = at->second;
-  if (listener.to) return;  // its successor may get it too
-  if (news->reliable) {
-    if (!listener.begun) return;  // it waits in the log
-    const auto had = listener.had.find(news->publisher);
-    if (had != listener.had.end() && news->order <= had->second) return;
-  }
-  post(serial, listener.uid, news);
-}
-
-/// From here on `had` is what it handled.
-void WorkerCursors::end(Listener& listener, std::vector<PostedMessage>& leftovers) {
-  if (std::exchange(listener.begun, false)) {
-    listener.had = had_by_now(std::move(listener.had));
-    for (const auto& [publisher, order] : listener.back) {
-      auto& had = listener.had[publisher];
-      had = std::min(had, order);
-    }
-  }
-  listener.back.clear();
-  listener.up = false;
-  std::erase_if(leftovers, [&](const PostedMessage& m) {
-    if (!m.topic || !m.topic->reliable) return false;
-    if (m.number)
-      listener.undone.push_back(m);
-    else
-      take_back(listener.had, static_cast<const NumberedTopic&>(*m.topic));
-    return true;
-  });
-}
-
-/// Another node is told no more than a place.
-WorkerCursors::Had WorkerCursors::place_before(const std::vector<PostedMessage>& undone, Had had) {
-  for (const auto& message : undone) take_back(had, static_cast<const NumberedTopic&>(*message.topic));
-  return had;
+  const auto* child = keys_.empty() ? nullptr : supervisor_.find_serial(serial);
+  if (child == nullptr || child->follows() || child->state != LocalState::running) return;
+  if (auto* subscription = find(child->uid)) attach(*subscription, *child);
 }
 
 void WorkerCursors::on_worker_frozen(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
-  const auto at = listeners_.find(serial);
-  if (at != listeners_.end()) end(at->second, leftovers);
+  auto* subscription = find_serial(serial);
+  if (subscription == nullptr) return;
+  subscription->is_up = subscription->is_live = false;
+  auto own = take_own(leftovers, *supervisor_.find_serial(serial));
+  if (!mutated(Mutation::restart_drops_waiting)) subscription->cursor.put_back(std::move(own));
 }
 
+/// A passive instance that restarts with the state of the active one also takes that one's place.
 void WorkerCursors::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
-  tree_.remove_all({SubscriberKind::worker, serial});
-  auto gone = listeners_.extract(serial);
-  if (gone.empty()) return;
-  auto& listener = gone.mapped();
-  unplaced_.erase({listener.until, serial});
-  end(listener, leftovers);
-  if (listener.to && listener.placed) return;  // told
-  // In time for the next worker, which waits for a place no longer than this one would have.
-  if (!listener.placed) parted_unplaced_.emplace(listener.until - kPlacePatience / 2, listener.uid);
-  parted_[listener.uid] = {std::move(listener.had), listener.since,
-                           ctx_.now + kKept,        listener.to,
-                           listener.placed,         std::move(listener.undone)};
+  auto* subscription = find_serial(serial);
+  if (subscription == nullptr) return;
+  on_worker_frozen(serial, leftovers);
+  const auto& child = *supervisor_.find_serial(serial);
+  if (subscription->is_told || (child.renewed && supervisor_.is_prepared(child.uid)))
+    return erase(*subscription);
+  if (has_subscribed(*subscription)) end_inherited(*subscription, false);
+  subscription->inherited.inherit(tree_.patterns_of(subscription->subscriber()));
+  subscription->serial = 0;
+  subscription->takes_late_place = false;
+  subscription->expires = ctx_.now + kKept;
 }
 
-void WorkerCursors::on_undelivered(const event::Undelivered& back) {
-  if (!back.message.topic->reliable) {
-    ++ctx_.stats.topics_missed;
-    return;
+bool WorkerCursors::on_undelivered(event::Undelivered& back) {
+  if (!back.message.is_for_subscriber()) return false;
+  auto* subscription = find(back.child);
+  const auto* publication = back.message.topic();
+  if (subscription == nullptr || subscription->is_told) {
+    if (publication != nullptr) meter_.count(LossPlace::worker, 1, name_of(back.child));
+    return publication != nullptr || back.is_dropped;
   }
-  const auto& news = static_cast<const NumberedTopic&>(*back.message.topic);
-  if (const auto at = listeners_.find(back.serial); at != listeners_.end())
-    return take_back(at->second.begun ? at->second.back : at->second.had, news);
-  if (const auto parted = parted_.find(back.child); parted != parted_.end())
-    take_back(parted->second.had, news);
-}
-
-/// Places of children whose next activation has not come.
-void WorkerCursors::purge() {
-  history_.backlog().purge(ctx_.now);
-  std::erase_if(parted_, [&](const auto& item) { return ctx_.now >= item.second.until; });
-}
-
-// -- to and from other nodes
-
-/// Names each publisher that this node knows, also one that began after the worker had ended.
-void WorkerCursors::tell_place(const Uid& uid, Had had, Time since, NodeId to) {
-  for (const auto& [publisher, order] : had_by_now({}))
-    had.try_emplace(publisher, log_of(publisher).first(publisher, order + 1) - 1);
-  TopicPlace place{uid, {}, ctx_.now - since};
-  for (const auto& [publisher, order] : had) place.had.push_back({publisher, order});
-  send_backlog(place.had, to);
-  if (!history_.backlog().has_sent_to(to, ctx_.now) ||
-      !links_.send(to, Lane::data, place, Sending::in_flow(0)))
-    links_.send(to, Lane::control, place);
-}
-
-void WorkerCursors::send_backlog(const std::vector<TopicHad>& had, NodeId to) {
-  const auto part_bytes = std::min<std::size_t>(kReplayBytes, ctx_.config.max_message_size / 2);
-  std::vector<TopicNews> all;
-  for (const auto& one : had) history_.backlog().collect(to, log_of(one.publisher), one, ctx_.now, all);
-  for (auto next = all.begin(); next != all.end();) {
-    TopicPlace part;
-    for (std::size_t bytes = 0; next != all.end(); ++next) {
-      bytes += size_of(*next);
-      if (bytes > part_bytes && !part.earlier.empty()) break;
-      part.earlier.push_back(std::move(*next));
-    }
-    if (!links_.send(to, Lane::data, part, Sending::in_flow(0)))
-      ctx_.stats.topics_missed += part.earlier.size();
+  if (!back.is_dropped && (!subscription->is_live || back.serial == subscription->serial)) {
+    subscription->cursor.add_returned(std::move(back.message));
+  } else if (publication != nullptr) {
+    if (!mutated(Mutation::mailbox_drops_in_silence)) drop(*subscription, *publication);
+  } else if (const auto report = decode<Missed>(back.message.body)) {
+    subscription->cursor.losses().add_report(*report);
+    schedule_reports(*subscription);
   }
+  return true;
 }
 
-/// A publisher that is not named has just begun, or it is gone and the other node never heard it. Then only
-/// what came while the child listened is owed.
-WorkerCursors::Had WorkerCursors::read_place(const TopicPlace& place, Time since,
-                                             const std::function<bool(NodeId)>& is_up) const {
-  Had had;
-  for (const auto& one : place.had) had[one.publisher] = one.order;
-  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
-    if (publisher != ctx_.self() && !is_up(publisher))
-      had.try_emplace(publisher, log_of(publisher).first_since(publisher, since, at.reliable + 1) - 1);
+// -- publications and losses
+
+void WorkerCursors::offer(std::uint64_t key, const TopicLog::Item& publication) {
+  auto& subscription = subscriptions_.at(key);
+  if (subscription.is_told || (subscription.is_behind && publication->reliable)) return;
+  if (subscription.cursor.has_had(*publication)) return;
+  subscription.is_live ? deliver(subscription, publication) : hold(subscription, publication);
+}
+
+/// A cursor that is behind finds the gap when it catches up.
+void WorkerCursors::offer(std::uint64_t key, const TopicGap& gap) {
+  auto& subscription = subscriptions_.at(key);
+  if (subscription.is_told || (subscription.is_behind && gap.upto != 0)) return;
+  for (const auto& loss : gap.losses_after(subscription.cursor.had(gap.publisher, gap.reliable))) {
+    if (subscription.is_live && loss.exact && !is_subscribed(subscription, loss.topic))
+      subscription.inherited.add_loss(loss);
+    else
+      subscription.cursor.losses().add_report(loss);
+  }
+  schedule_reports(subscription);
+}
+
+/// A cursor that is behind may have had a new lossy publication on its former node. It finds the gap, too.
+void WorkerCursors::hold(Subscription& subscription, const TopicLog::Item& publication) {
+  const auto dropped = subscription.cursor.hold(publication);
+  if (dropped && (!subscription.is_behind || subscription.cursor.has_had(*dropped)))
+    drop(subscription, *dropped);
+}
+
+bool WorkerCursors::is_subscribed(const Subscription& subscription, std::string_view topic) const {
+  return std::ranges::any_of(tree_.patterns_of(subscription.subscriber()), [&](const std::string& pattern) {
+    return topic_matches(pattern, topic) && !subscription.inherited.contains(pattern);
   });
-  return had;
 }
 
-void WorkerCursors::hand_over(const LocalChild& child, NodeId to) {
-  const auto at = listeners_.find(child.serial);
-  if (at == listeners_.end() || at->second.begun) return;
-  at->second.to = to;
-  if (at->second.placed)
-    tell_place(child.uid, place_before(at->second.undone, at->second.had), at->second.since, to);
+void WorkerCursors::deliver(Subscription& subscription, const TopicLog::Item& publication) {
+  if (!subscription.inherited.empty() && !is_subscribed(subscription, publication->topic))
+    return subscription.inherited.add_loss(loss_of(*publication));
+  ctx_.emit(effect::Post{subscription.serial, subscription.cursor.message_of(publication), subscription.uid});
 }
 
-void WorkerCursors::on_gone(const Uid& uid, NodeId to) {
-  const auto parted = parted_.find(uid);
-  if (parted == parted_.end()) return;
-  if (!to) return static_cast<void>(parted_.erase(parted));
-  parted->second.to = to;
-  if (to != ctx_.self()) leaving_.push_back(uid);
+void WorkerCursors::drop(Subscription& subscription, const TopicMessage& publication) {
+  subscription.cursor.losses().drop(publication);
+  meter_.count(LossPlace::worker, 1, name_of(subscription.uid));
+  schedule_reports(subscription);
 }
 
-std::vector<Uid> WorkerCursors::kept_places() const {
-  std::vector<Uid> uids;
-  for (const auto& [uid, parted] : parted_) uids.push_back(uid);
-  return uids;
+void WorkerCursors::lose(Subscription& subscription, const Missed& loss) {
+  subscription.cursor.losses().add(loss);
+  meter_.count(LossPlace::worker, loss, name_of(subscription.uid));
+  schedule_reports(subscription);
 }
 
-void WorkerCursors::redirect(const Uid& uid, NodeId node) {
-  const auto parted = parted_.find(uid);
-  if (parted == parted_.end()) return;
-  parted->second.to = node;
-  // A place that has yet to arrive is passed on when it comes.
-  if (parted->second.placed && node != ctx_.self()) leaving_.push_back(uid);
+std::string WorkerCursors::name_of(const Uid& uid) const {
+  const auto* child = supervisor_.find(uid);
+  return child != nullptr ? child->spec->spec.id : uid.str();
 }
 
-void WorkerCursors::on(const TopicPlace& place, const LocalChild* local,
-                       const std::function<bool(NodeId)>& is_up) {
-  if (!place.uid) {
-    ctx_.stats.topics_missed += history_.backlog().take(place.earlier, ctx_.now);
-    return;
-  }
-  const auto since = ctx_.now - std::min(place.age.value_or(kOldestOwed), kOldestOwed);
-  auto had = read_place(place, since, is_up);
-  const auto at = local == nullptr ? listeners_.end() : listeners_.find(local->serial);
-  if (at == listeners_.end()) {
-    const auto parted = parted_.find(place.uid);
-    if (parted != parted_.end() && !parted->second.placed && parted->second.to != NodeId() &&
-        parted->second.to != ctx_.self()) {
-      tell_place(place.uid, had, since, parted->second.to);  // it was here only for a moment
-      return static_cast<void>(parted_.erase(parted));
+void WorkerCursors::schedule_reports(Subscription& subscription) {
+  if (subscription.is_live && subscription.wants_reports && subscription.cursor.losses().has_reports())
+    wake(subscription, std::max(ctx_.now, subscription.next_report));
+}
+
+void WorkerCursors::post_reports(Subscription& subscription) {
+  auto& losses = subscription.cursor.losses();
+  if (subscription.wants_reports && losses.has_reports() && ctx_.now >= subscription.next_report) {
+    subscription.next_report = ctx_.now + kBetweenReports;
+    for (const auto& loss : losses.take_reports(kReportsAtOnce)) {
+      PostedMessage report;
+      report.message = Missed::ph_name;
+      report.body = encode(loss);
+      ctx_.emit(effect::Post{subscription.serial, std::move(report), subscription.uid});
     }
-    const bool comes = local == nullptr || local->state != LocalState::running || local->follows();
-    if (comes) parted_[place.uid] = {std::move(had), since, ctx_.now + kKept, {}, true};
-    return;
   }
-  auto& listener = at->second;
-  if (listener.placed) return;
-  unplaced_.erase({listener.until, at->first});
-  listener.had = std::move(had);
-  listener.since = since;
-  listener.placed = true;
-  if (listener.to) tell_place(place.uid, listener.had, since, listener.to);
-  if (listener.up) begin(at->first, listener);
+  schedule_reports(subscription);
 }
 
-/// Nobody says where the child was: it goes on with what has come since it subscribed.
+// -- time
+
+/// The mailbox belongs to the child. What has come since belongs to a subscription, so it waits for one.
+void WorkerCursors::resume(Subscription& subscription) {
+  for (auto& message : subscription.cursor.take_returned())
+    ctx_.emit(effect::Post{subscription.serial, std::move(message), subscription.uid});
+  if (!has_subscribed(subscription) && subscription.expires != kNever) return;
+  if (subscription.is_behind) catch_up(subscription);
+  subscription.is_live = true;
+  for (const auto& publication : subscription.cursor.take_waiting()) {
+    if (is_subscribed(subscription, publication->topic))
+      deliver(subscription, publication);
+    else if (!subscription.inherited.empty())
+      subscription.inherited.add_loss(loss_of(*publication));
+  }
+}
+
+void WorkerCursors::advance(Subscription& subscription) {
+  if (ctx_.now >= subscription.place_due) give_up_place(subscription);
+  if (!subscription.is_up || subscription.awaits_place()) return;
+  if (ctx_.now >= subscription.expires) {
+    subscription.expires = kNever;
+    end_inherited(subscription, !subscription.is_live && !has_subscribed(subscription));
+  }
+  if (!subscription.is_live) resume(subscription);
+  if (subscription.is_live) post_reports(subscription);
+}
+
 void WorkerCursors::tick() {
-  for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
-    const auto parted = parted_.find(uid);
-    if (parted == parted_.end() || !parted->second.placed || !parted->second.to ||
-        parted->second.to == ctx_.self())
-      continue;
-    tell_place(uid, place_before(parted->second.undone, parted->second.had), parted->second.since,
-               parted->second.to);
-    parted_.erase(parted);
+  tell_departed();
+  while (!due_.empty() && due_.begin()->first <= ctx_.now) {
+    const auto subscription = subscriptions_.find(due_.extract(due_.begin()).value().second);
+    if (subscription != subscriptions_.end()) advance(subscription->second);
   }
-  while (!parted_unplaced_.empty() && parted_unplaced_.begin()->first <= ctx_.now) {
-    const auto parted = parted_.find(parted_unplaced_.begin()->second);
-    parted_unplaced_.erase(parted_unplaced_.begin());
-    if (parted != parted_.end() && !std::exchange(parted->second.placed, true))
-      leaving_.push_back(parted->first);
-  }
-  while (!unplaced_.empty() && unplaced_.begin()->first <= ctx_.now) {
-    const auto at = listeners_.find(unplaced_.begin()->second);
-    unplaced_.erase(unplaced_.begin());
-    at->second.placed = true;
-    if (at->second.up) begin(at->first, at->second);
-  }
+  transfers_.tick();
 }
 
 Time WorkerCursors::next_deadline() const {
   if (has_places_to_tell()) return Time::zero();
-  const auto due = unplaced_.empty() ? kNever : unplaced_.begin()->first;
-  return awaits_places() ? std::min(due, parted_unplaced_.begin()->first) : due;
+  return std::min(due_.empty() ? kNever : due_.begin()->first, transfers_.next_deadline());
 }
 
 }  // namespace processhub::protocol

@@ -1,100 +1,145 @@
-// WorkerCursors: how far each subscribed worker has had the reliable publications. That position is kept for
-// its next activation on this node, or sent to the node where that will be. Loop thread.
+// WorkerCursors: the subscriptions of this node's children. A child keeps its cursor and its patterns through
+// restarts, and they follow it to its next node. This class decides when a worker gets its publications and
+// reports. Loop thread.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <set>
 #include <vector>
 
 #include "core/protocol/children/supervisor.hpp"
-#include "core/protocol/topics/topic_history.hpp"
+#include "core/protocol/topics/inherited_patterns.hpp"
+#include "core/protocol/topics/place_transfers.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
 
 namespace processhub::protocol {
 
 class WorkerCursors {
  public:
-  WorkerCursors(Context& context, Links& links, TopicTree& tree, const TopicReceiver& receiver,
-                TopicHistory& history)
-      : ctx_(context), links_(links), tree_(tree), receiver_(receiver), history_(history) {}
+  struct Parts {
+    Context& context;
+    Links& links;
+    const Membership& membership;
+    Supervisor& supervisor;
+    TopicTree& tree;
+    const TopicReceiver& receiver;
+    TopicHistory& history;
+    LossMeter& meter;
+  };
+  explicit WorkerCursors(Parts parts);
 
-  void on(const event::SubscribeTopic& subscribe, const LocalChild& child);
-  void hand_to_worker(std::uint64_t serial, const std::shared_ptr<const NumberedTopic>& news);
-  /// It takes messages from now on, for the first time or again.
+  // -- `key` is that of a worker in the tree
+  void offer(std::uint64_t key, const TopicLog::Item& publication);
+  void offer(std::uint64_t key, const TopicGap& gap);
+
+  // -- workers
+  void on(const event::SubscribeTopic& subscribe);
+  void on(const event::UnsubscribeTopic& unsubscribe);
+  /// After the supervisor: it takes messages, for the first time or again.
   void on_worker_up(std::uint64_t serial);
-  /// It has ended, or is frozen. Takes what it was handed in vain out of what it left.
-  void on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& leftovers);
+  // Before the supervisor. They take the publications and reports out of the leftovers.
   void on_worker_frozen(std::uint64_t serial, std::vector<PostedMessage>& leftovers);
-  /// It was posted, and met no worker.
-  void on_undelivered(const event::Undelivered& back);
+  void on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& leftovers);
+  /// False: it is for the supervisor.
+  bool on_undelivered(event::Undelivered& back);
+
+  // -- moves (worker_cursors_moves.cpp)
   /// The child, whose worker is frozen, is about to run there.
   void hand_over(const LocalChild& child, NodeId to);
   /// The child, which ran here, runs there next; no node: nowhere.
-  void on_gone(const Uid& uid, NodeId to);
-  bool keeps_place_of(const Uid& uid) const { return !parted_.empty() && parted_.contains(uid); }
+  void on_gone(const LocalChild& child, NodeId to);
+  bool keeps_place_of(const Uid& uid) const;
   std::vector<Uid> kept_places() const;
   /// The child now belongs on that node, which may be this one.
   void redirect(const Uid& uid, NodeId node);
-  /// `local`: the child here, if there is one.
-  void on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up);
+  void on(NodeId from, TopicPlace&& message);
   bool has_places_to_tell() const { return !leaving_.empty() || !have_left_.empty(); }
-  /// A worker has ended here before it knew its place, and its next node has not been told one yet.
-  bool awaits_places() const { return !parted_unplaced_.empty(); }
+  /// Their parts wait for the link, or the children have moved on before their places came here.
+  bool has_unsent_places() const;
+
   void purge();
   void tick();
   Time next_deadline() const;
 
  private:
-  /// By publisher: all reliable ones up to this order.
-  using Had = std::map<NodeId, std::uint64_t>;
-  /// A worker that subscribed.
-  struct Listener {
+  struct Subscription {
+    std::uint64_t key = 0;
     Uid uid{};
-    bool up = false;
-    bool placed = false;  ///< `had` is final: with that it begins once it is up
-    bool begun = false;   ///< it is posted what comes; before, that stays in the logs
-    Had had{};            ///< before it begins all that it had; then what has yet to come here
-    Had back{};           ///< all before the first that came back
-    Time since{};         ///< its child listens, in this life and earlier ones
-    Time until = kNever;  ///< then it is not told any more what it had elsewhere
-    NodeId to{};          ///< its child goes on there
-    /// What a durable worker had handled, and perhaps not saved, when it ended. `had` is behind these, and
-    /// behind one that has thrown; their numbers tell the next life which of them its record has.
-    std::vector<PostedMessage> undone{};
-  };
-  /// Of a child without a worker here.
-  struct Parted {
-    Had had{};
-    Time since{};
-    Time until{};
-    NodeId to{};
-    bool placed = true;  ///< false: it moved on before it was told here what it had; that follows it
-    std::vector<PostedMessage> undone{};
+    WorkerCursor cursor;
+    InheritedPatterns inherited{};
+    std::uint64_t serial = 0;  ///< of its worker; 0: it has none
+    bool is_up = false;        ///< its worker takes messages
+    bool is_live = false;      ///< publications go straight to the mailbox, so the cursor holds none
+    bool is_behind =
+        false;  ///< it has to catch up from the cursor's orders; it holds only lossy ones meanwhile
+    bool wants_reports = false;
+    bool takes_late_place = false;  ///< it has subscribed only after its start on this node
+    bool is_told = false;           ///< its place was sent, so it holds nothing new
+    NodeId to{};                    ///< its child goes on there
+    Time since{};                   ///< its child has subscribed, with this worker or an earlier one
+    Time place_due = kNever;        ///< it waits for its place until then
+    Time next_report{};
+    /// With a worker, the inherited patterns end then. Without one, the subscription does unless its child is
+    /// here.
+    Time expires = kNever;
+
+    bool awaits_place() const { return place_due != kNever; }
+    Subscriber subscriber() const { return {SubscriberKind::worker, key}; }
   };
 
-  void post(std::uint64_t serial, const Uid& uid, const std::shared_ptr<const NumberedTopic>& news);
-  Had had_by_now(Had more) const;
-  static Had place_before(const std::vector<PostedMessage>& undone, Had had);
-  static void take_back(Had& had, const NumberedTopic& news);
-  void end(Listener& listener, std::vector<PostedMessage>& leftovers);
-  void begin(std::uint64_t serial, Listener& listener);
-  const TopicLog& log_of(NodeId publisher) const { return history_.log_of(publisher); }
-  void send_backlog(const std::vector<TopicHad>& had, NodeId to);
-  void tell_place(const Uid& uid, Had had, Time since, NodeId to);
-  Had read_place(const TopicPlace& place, Time since, const std::function<bool(NodeId)>& is_up) const;
+  Subscription* find(const Uid& uid);
+  /// Null also if the subscription belongs to another worker of that child.
+  Subscription* find_serial(std::uint64_t serial);
+  /// The child is here, and is no passive instance of a durable one.
+  const LocalChild* active_child(const Uid& uid) const;
+  Subscription& add(const Uid& uid);
+  Subscription& add_for(const LocalChild& child);
+  void erase(Subscription& subscription);
+  void attach(Subscription& subscription, const LocalChild& child);
+  bool has_subscribed(const Subscription& subscription) const;
+  void end_inherited(Subscription& subscription, bool may_subscribe_later);
+  void wake(const Subscription& subscription, Time at) { due_.emplace(at, subscription.key); }
+
+  void hold(Subscription& subscription, const TopicLog::Item& publication);
+  bool is_subscribed(const Subscription& subscription, std::string_view topic) const;
+  void deliver(Subscription& subscription, const TopicLog::Item& publication);
+  void drop(Subscription& subscription, const TopicMessage& publication);
+  void lose(Subscription& subscription, const Missed& loss);
+  void schedule_reports(Subscription& subscription);
+  std::string name_of(const Uid& uid) const;
+
+  void advance(Subscription& subscription);
+  void resume(Subscription& subscription);
+  void post_reports(Subscription& subscription);
+
+  void await_place(Subscription& subscription, Duration patience);
+  void give_up_place(Subscription& subscription);
+  void adopt(Subscription& subscription, CursorPlace place);
+  void complete_orders(Subscription& subscription, CursorPlace& place);
+  void catch_up(Subscription& subscription);
+  void depart(Subscription& subscription);
+  void tell_place(Subscription& subscription);
+  void tell_departed();
+
+  /// The old node sends the place before the child runs here, unless it is dead or has no subscription.
+  static constexpr Duration kPlacePatience = std::chrono::seconds(1);
+  static constexpr Duration kKept = std::chrono::minutes(1);
 
   Context& ctx_;
-  Links& links_;
+  const Membership& membership_;
+  Supervisor& supervisor_;
   TopicTree& tree_;
   const TopicReceiver& receiver_;
-  TopicHistory& history_;
-  std::map<std::uint64_t, Listener> listeners_{};        ///< by serial
-  std::set<std::pair<Time, std::uint64_t>> unplaced_{};  ///< of these, by `until`
-  std::set<std::pair<Time, Uid>> parted_unplaced_{};     ///< the same for workers that have ended meanwhile
-  std::map<Uid, Parted> parted_{};
-  std::vector<Uid> leaving_{};  ///< parted in this turn, and told in the next: something may still come back
-  std::vector<Uid> have_left_{};  ///< told now
+  const TopicHistory& history_;
+  LossMeter& meter_;
+  PlaceTransfers transfers_;
+  std::map<std::uint64_t, Subscription> subscriptions_{};  ///< by key
+  std::map<Uid, std::uint64_t> keys_{};
+  std::uint64_t last_key_ = 0;
+  std::set<std::pair<Time, std::uint64_t>> due_{};  ///< for advance(), which does no harm if nothing is due
+  // A place is sent in the turn after the next, because messages may still come back until then.
+  std::vector<Uid> leaving_{};
+  std::vector<Uid> have_left_{};
 };
 
 }  // namespace processhub::protocol

@@ -128,10 +128,11 @@ struct Hello {
   std::uint64_t options_rank = 0;     ///< how firmly it holds its options; 0: not said
   bool one_node = false;              ///< a client that asks only this node, as the tools do
   Time clock{};                       ///< of a node that greets a client; see AdminRequest::deadline
-  bool reports_losses = false;        ///< between a node and a client: this side knows TopicReplay::lost
+  bool reports_losses = false;  ///< this side knows TopicReplay::lost, and a node also TopicPlace::waiting
+  Duration age{};               ///< of a node; 0: not said
   PROCESSHUB_FIELDS(version_min, version_max, hub_id, role, self, target_name, target_incarnation, nonce,
                     echo_nonce, link_token, echo_token, options_digest, options, longest_message,
-                    options_rank, one_node, clock, reports_losses)
+                    options_rank, one_node, clock, reports_losses, age)
 };
 
 struct Refusal {

@@ -14,7 +14,7 @@
 
 namespace processhub::protocol {
 
-/// Something was published. To all nodes as a publication, to clients over their session.
+/// Something was published. Nodes and clients get it over their session; nodes up to 0.4 send it over PUB.
 struct TopicNews {
   static constexpr std::string_view name = "topic_news";
   std::string topic{};
@@ -28,14 +28,15 @@ struct TopicNews {
   PROCESSHUB_FIELDS(topic, message, body, number, order, reliable, publisher, missed)
 };
 
-/// How many reliable ones there were so far: whoever has fewer asks.
+/// How many publications the sender has made. It comes with a farewell, and from older nodes at intervals.
 struct TopicMark {
   static constexpr std::string_view name = "topic_mark";
-  std::uint64_t order = 0;
-  PROCESSHUB_FIELDS(order)
+  std::uint64_t order = 0;  ///< reliable ones
+  std::uint64_t lossy = 0;
+  PROCESSHUB_FIELDS(order, lossy)
 };
 
-/// Reliable ones from this one on, please.
+/// Requests the reliable publications from this order on.
 struct TopicAsk {
   static constexpr std::string_view name = "topic_ask";
   std::uint64_t from = 0;
@@ -57,6 +58,13 @@ struct TopicGap {
   std::vector<Count> counts{};
   PROCESSHUB_FIELDS(publisher, reliable, after, upto, counts)
 
+  static TopicGap of(const Missed& loss) {
+    return {loss.publisher, loss.reliable, 0, 0, {{loss.exact ? loss.topic : std::string(), loss.count}}};
+  }
+  /// The topics of these orders are unknown.
+  static TopicGap inexact(NodeId publisher, bool reliable, std::uint64_t after, std::uint64_t upto) {
+    return {publisher, reliable, after, upto, {{{}, upto - after}}};
+  }
   /// For a reader that has had all orders up to `had`. It is inexact if that is within the gap.
   std::vector<Missed> losses_after(std::uint64_t had) const {
     if (upto != 0 && had >= upto) return {};
@@ -69,14 +77,17 @@ struct TopicGap {
   }
 };
 
-/// The answer. What is older than `first` is not kept any more, or was before the asker's time.
+/// The reliable publications before `first` will not come: they are lost, or were before the receiver's time.
+/// It begins the publications of a session, reports drops, and is an older node's answer to TopicAsk.
 struct TopicReplay {
   static constexpr std::string_view name = "topic_replay";
   std::uint64_t first = 0;
   bool before_your_time = false;
   std::vector<TopicNews> news{};
   std::vector<TopicGap> lost{};
-  PROCESSHUB_FIELDS(first, before_your_time, news, lost)
+  /// Only at the beginning. From then on, every publication comes in order or is in `lost`.
+  std::uint64_t first_lossy = 0;
+  PROCESSHUB_FIELDS(first, before_your_time, news, lost, first_lossy)
 };
 
 struct TopicHad {
@@ -85,16 +96,26 @@ struct TopicHad {
   PROCESSHUB_FIELDS(publisher, order)
 };
 
-/// A child that has subscribed, and comes to the receiver, has had the reliable ones up to these. Of a
-/// publisher that is not named it has had none, or that one is long gone.
+/// The subscription of a child that moves to the receiver. Its publications come first, in parts without a
+/// `uid`. A part without any announces the place.
 struct TopicPlace {
   static constexpr std::string_view name = "topic_place";
   Uid uid{};
+  /// It is owed no reliable publication up to these, except those of its parts. Of a publisher that is not
+  /// named it has had none, or that one is long gone.
   std::vector<TopicHad> had{};
   std::optional<Duration> age{};  ///< for so long it has listened, at least; older versions do not say
-  /// Publications from before the receiver joined. They come ahead of the place, in messages without a uid.
+  /// Of a part. Between nodes up to 0.4 and others they have no owner, are all reliable, and follow `had`.
   std::vector<TopicNews> earlier{};
-  PROCESSHUB_FIELDS(uid, had, age, earlier)
+  Uid owner{};                             ///< of a part
+  std::optional<std::uint64_t> waiting{};  ///< the publications in all earlier parts
+  std::uint64_t returned = 0;              ///< so many of them were in its mailbox
+  std::vector<TopicHad> had_lossy{};
+  std::vector<std::string> patterns{};
+  std::vector<TopicGap> unreported{};
+  std::vector<TopicGap> unrepeated{};
+  PROCESSHUB_FIELDS(uid, had, age, earlier, owner, waiting, returned, had_lossy, patterns, unreported,
+                    unrepeated)
 };
 
 // What clients say with the admin verbs subscribe, publish and broadcast, as a msgpack array or map.
@@ -128,6 +149,11 @@ struct PublishArgs {
   Bytes body{};
   bool reliable = false;
   PROCESSHUB_FIELDS(topic, message, body, reliable)
+};
+/// The publications that a client has dropped itself.
+struct MissedArgs {
+  std::uint64_t count = 0;
+  PROCESSHUB_FIELDS(count)
 };
 /// To all children with the tag.
 struct BroadcastArgs {

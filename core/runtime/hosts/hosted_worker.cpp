@@ -96,11 +96,11 @@ bool HostedWorker::has_background_work() const {
 void HostedWorker::send_ahead(const protocol::PostedMessage& message) {
   PH_CHECK(cell_.durable() == nullptr && !has_run_ahead());
   if (batch_.messages.empty()) batch_.messages.emplace_back();
-  const bool is_call = !message.topic && wants_answer(message);
+  const bool is_call = !message.shared && wants_answer(message);
   const auto* handler = is_call ? nullptr : cell_.worker_class()->find(message.message);
   const bool outcome_only = handler != nullptr && handler->answers_later;
   batch_.messages.push_back(
-      {message.message, {message.body}, is_call || outcome_only, message.named_reply, outcome_only});
+      {message.message, {message.content()}, is_call || outcome_only, message.named_reply, outcome_only});
 }
 
 std::uint32_t HostedWorker::end_batch() {

@@ -120,7 +120,7 @@ std::vector<protocol::PostedMessage> DurableLife::undo() {
     auto& number = one.message.number;
     if (number) number = protocol::left_behind(*number);
     // Without a number it would count as not begun, and so would a later publication that has thrown.
-    if (!number && one.message.topic) number = protocol::left_behind({.of_a_life = true});
+    if (!number && one.message.topic() != nullptr) number = protocol::left_behind({.of_a_life = true});
     again.push_back(std::move(one.message));
   }
   return again;

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "core/protocol/event.hpp"
-#include "core/protocol/topics/topic_log.hpp"
 #include "core/worker/durable/record.hpp"
 
 namespace processhub::runtime {
@@ -29,9 +28,10 @@ class SeenMessages {
   /// True also for a message that is no publication. Across a network partition a child takes its record
   /// along, but not its position in the topics.
   bool is_new_publication(const protocol::PostedMessage& message) {
-    if (!message.topic) return true;
-    const KnownPublisher now{message.topic->publisher.hash() + (message.topic->reliable ? 0 : 1),
-                             static_cast<const protocol::NumberedTopic&>(*message.topic).order};
+    const auto* publication = message.topic();
+    if (publication == nullptr) return true;
+    const KnownPublisher now{publication->publisher.hash() + (publication->reliable ? 0 : 1),
+                             publication->order};
     const auto known = std::ranges::find(publishers_, now.publisher, &KnownPublisher::publisher);
     if (known != publishers_.end() && now.order <= known->order) return false;
     if (known != publishers_.end())

@@ -327,6 +327,7 @@ void drop_rejected_saves(Step& script) {
 
 Program for_real_nodes(Program program) {
   drop_rejected_saves(program.root);
+  std::erase_if(program.root.body, [](const Step& step) { return step.is("listen"); });
   for (auto& step : program.root.body) {
     if (step.text("executor") == "process") step.options.erase("executor");
     step.options.erase("user");

@@ -93,12 +93,16 @@ void too_long_line() {
   CHECK(text.size() < 17U << 10);
 }
 
+std::function<void()> stands_in(const std::string& file, const std::string& test) {
+  return [=] {
+    std::ifstream in(folders::source() + "/tests/" + file);
+    CHECK(has({std::istreambuf_iterator<char>(in), {}}, test));
+  };
+}
+
 /// What needs a process of its own.
 std::function<void()> tried_in(const std::string& file, const std::string& title) {
-  return [=] {
-    std::ifstream in(folders::source() + "/tests/live/" + file);
-    CHECK(has({std::istreambuf_iterator<char>(in), {}}, "TEST_CASE(\"" + title));
-  };
+  return stands_in("live/" + file, "TEST_CASE(\"" + title);
 }
 
 }  // namespace
@@ -111,6 +115,10 @@ TEST_CASE("limits: what cannot be refused is let go as the page says") {
        tried_in("monitor/metrics_test.cpp", "metrics: of too many half requests the oldest go")},
       {"cluster events that wait for slow hooks", too_many_hook_events},
       {"publications that wait for one slow subscription of a program", too_many_publications},
+      {"publications that wait for the handlers of a `Client`",
+       stands_in("unit/node/client_topics_test.cpp", "client reports: a full queue reports its drops")},
+      {"publications that wait for `next_message` of a Python client",
+       stands_in("python/missed_test.py", "test_a_full_queue_reports_its_drops")},
       {"lines that the log cannot write so fast", too_many_lines},
       {"text of a line in the log", too_long_line}};
   const auto rows = limits_table(3);

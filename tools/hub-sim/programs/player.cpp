@@ -75,6 +75,7 @@ class Player {
     if (const auto finding = world_.settle()) throw *finding;
   }
   std::optional<Finding> judge(const std::vector<Remainder>& remainders) {
+    recorder_.write([all = world_.listeners()](History& history, Moment) { history.listeners = all; });
     return recorder_.read([&](const History& history) { return audit(recorder_, history, remainders); });
   }
 
@@ -309,6 +310,8 @@ Result<HubConfig> config_of(const Program& program) {
   config->mailbox_policy = faults.text("mailbox_policy", "reject");
   config->inbox_limit = faults.number("inbox_limit", 100'000);
   config->activation_rate = faults.number("activation_rate", 100'000);
+  config->topic_buffer_bytes = faults.number("topic_buffer_bytes", 256 << 20);
+  config->link_ring_bytes = faults.number("link_ring_bytes", 64 << 20);
   config->max_state = kMaxState;
   return config;
 }

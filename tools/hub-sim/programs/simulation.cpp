@@ -79,7 +79,13 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
     }
     if (how.has("storeless") && !sim_.has_node(name)) sim_.omit_store(*without_store_.insert(name).first);
     announce({name});
-    sim_.add_node(name, {names_.begin(), names_.end()}, {}, [&](HubConfig& config) { config.name = name; });
+    const std::vector all(names_.begin(), names_.end());
+    auto& node = sim_.add_node(name, how.has("one_seed") ? one_seed(all) : all, {},
+                               [&](HubConfig& config) { config.name = name; });
+    std::vector<std::string> endpoints;
+    std::ranges::transform(all, std::back_inserter(endpoints),
+                           [](const auto& one) { return sim::router_endpoint(one); });
+    node.set_seeds(std::move(endpoints));
   }
   void announce(const std::vector<std::string>& names) override { names_.insert(names.begin(), names.end()); }
   bool runs(const std::string& node) override { return kit_.runs(node); }
@@ -88,6 +94,8 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   void perform(Action& action) override {
     if (action.step->is("call cast send publish broadcast")) return send_message(action);
     if (action.step->is("inspect")) return inspect(recorder_.id_of(action.worker));
+    if (action.step->is("listen")) return listen(action);
+    if (action.step->is("flood")) return flood(*action.step, action.node);
     if (const auto* operation = request(action)) return expect(action, *operation);
     disturb(*action.step, action.node);
   }
@@ -111,6 +119,16 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
             Answer answer) override {
     kit_.begin_call_raw(node, id, name, std::move(body), {programs::kCallTimeout}, std::move(answer));
   }
+  std::vector<programs::Listener> listeners() override {
+    std::vector<programs::Listener> all;
+    for (const auto& [action, subscription] : subscriptions_)
+      all.push_back({action, subscription.messages(), subscription.missed()});
+    for (const auto& [name, action] : listening_clients_) {
+      const auto& client = sim_.client(name);
+      all.push_back({action, client.heard(), client.missed(), static_cast<bool>(client.gateway())});
+    }
+    return all;
+  }
   std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) override {
     return kit_.lookup(node, id);
   }
@@ -119,6 +137,39 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   }
 
  private:
+  /// A member that stays, if there is one.
+  std::vector<std::string> one_seed(std::vector<std::string> all) {
+    for (const auto* node : sim_.running_nodes()) {
+      const auto leaves = [&](const Action& one) {
+        return one.step->is("leave") && one.node == node->name();
+      };
+      if (node->cluster().joined && recorder_.read([&](const programs::History& history) {
+            return std::ranges::none_of(history.actions, leaves);
+          }))
+        return {node->name()};
+    }
+    return all;
+  }
+
+  void listen(Action& action) {
+    if (action.step->has("client")) {
+      const auto name = "listener" + std::to_string(action.number);
+      sim_.add_client(name, {action.node}).subscribe({programs::kTopic, programs::kFloodTopic});
+      listening_clients_.emplace(name, &action);
+      return recorder_.end(action);
+    }
+    const auto subscription = kit_.subscribe(action.node, programs::kTopic);
+    if (subscription) subscriptions_.emplace_back(&action, *subscription);
+    recorder_.end(action, subscription ? Result<void>() : subscription.error());
+  }
+
+  /// As a worker publishes it, which cannot be refused. It evicts the history, and fills the outboxes.
+  void flood(const programs::Step& step, const std::string& node) {
+    for (int left = step.number("size"); left > 0; --left)
+      sim_.node(node).submit(protocol::event::PublishTopic{programs::kFloodTopic, "flood",
+                                                           Bytes(1'000'000, 'x'), !step.has("lossy")});
+  }
+
   bool has_call_ended_since(programs::Moment since) const {
     return recorder_.read([&](const programs::History& history) {
       return std::ranges::any_of(history.actions, [&](const Action& one) {
@@ -144,7 +195,9 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
 
   void set_faults(const programs::Step& step) {
     for (const auto& [name, value] : step.options)
-      if (!programs::Step{name}.is("seed nodes old mailbox_limit mailbox_policy inbox_limit activation_rate"))
+      if (!programs::Step{name}.is(
+              "seed nodes old mailbox_limit mailbox_policy inbox_limit activation_rate") &&
+          !name.ends_with("_bytes"))
         kit_.faults(fmt::format("{}={}", name, value));
   }
 
@@ -226,6 +279,10 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
       copies_[node] = file->rows();
     for (const auto* other : sim_.running_nodes()) {
       if (step.is("isolate") && other->name() != node) kit_.cut(node, other->name());
+      for (const auto& [client, action] : listening_clients_)
+        if (step.is("cut_listener") &&
+            (step.has("all") || sim_.client(client).gateway().name() == other->name()))
+          sim_.cut_both(client, other->name());
       if (step.is("heal") && other->life() == sim::NodeLife::paused) kit_.resume(other->name());
     }
   }
@@ -234,6 +291,8 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   std::set<std::string> names_{};
   std::set<std::string, std::less<>> without_store_{};
   std::map<std::string, protocol::RegistryRows> copies_{};  ///< of the nodes' registry files
+  std::vector<std::pair<const Action*, Subscription>> subscriptions_{};
+  std::map<std::string, const Action*> listening_clients_{};
   Cluster kit_;
   sim::SimCluster& sim_ = kit_.impl_->cluster;
 };

@@ -38,6 +38,7 @@ class World {
   // -- for the audit
   virtual void call(const std::string& node, const std::string& id, const std::string& name, Bytes body,
                     Answer answer) = 0;
+  virtual std::vector<Listener> listeners() { return {}; }
   virtual std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) = 0;
   virtual std::vector<testing::StoredMessage> stored_messages(const std::string& node, bool dead) = 0;
 

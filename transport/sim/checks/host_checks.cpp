@@ -18,7 +18,9 @@ void check_hosted_worker_down(SimCluster& cluster, NodeId node, const protocol::
   if (!died_with_host) return;
   if (activation.host == HostFate::bystander && !(down.is_bystander && down.is_uncounted))
     cluster.report("I27", fmt::format("{} is blamed for a fault that it did not cause: {}", name, down.why));
-  const auto number_of = [](const protocol::PostedMessage& message) { return message_number(message.body); };
+  const auto number_of = [](const protocol::PostedMessage& message) {
+    return message_number(message.content());
+  };
   for (const auto number : activation.unbegun)
     if (std::ranges::count(down.leftovers, number, number_of) != 1)
       cluster.report("I26",

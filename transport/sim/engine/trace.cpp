@@ -82,7 +82,7 @@ std::string text(const Result<Bytes>& result) {
 }
 
 std::string text(const PostedMessage& m) {
-  auto out = fmt::format("{}({})", m.message, m.body);
+  auto out = fmt::format("{}({})", m.message, m.content());
   if (m.reply) out += fmt::format(" reply {}:{}", m.reply.origin.str(), m.reply.token);
   return out;
 }
@@ -218,7 +218,8 @@ struct EventText {
     return fmt::format("worker {} down {} {} left {}", e.serial, name_of(e.exit), e.why, e.leftovers.size());
   }
   std::string operator()(const event::Undelivered& e) {
-    return fmt::format("worker {} had ended: {}", e.serial, e.message.message);
+    return fmt::format("worker {} {}: {}", e.serial, e.is_dropped ? "dropped" : "had ended",
+                       e.message.message);
   }
   std::string operator()(const event::WorkerAnswer& e) {
     return fmt::format("answer {}:{} {}", e.to.origin.str(), e.to.token, text(e.answer));

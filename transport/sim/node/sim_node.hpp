@@ -91,6 +91,8 @@ class SimNode final {
     return services_.classes != nullptr ? &services_.classes->of(name_) : nullptr;
   }
   const HubConfig& config() const { return config_; }
+  /// For its next boot.
+  void set_seeds(std::vector<std::string> endpoints) { config_.seeds = std::move(endpoints); }
   bool has_store() const { return services_.store != nullptr; }
   /// Where it keeps crash marks and votes: its `crash_file`, else the store. Null: nowhere.
   SharedStore* notes() const { return (crash_file_ ? crash_file_ : services_.store).get(); }

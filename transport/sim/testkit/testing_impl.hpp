@@ -51,7 +51,11 @@ class Cluster::Impl : private sim::ClusterObserver {
   sim::QuietChecks quiet;
   std::vector<Violation> violations{};  ///< those of the cluster, as the user sees them
   /// Of the test. The key of each is its index plus 1.
-  std::vector<std::weak_ptr<std::vector<TopicMessage>>> subscriptions{};
+  struct Subscribed {
+    std::weak_ptr<std::vector<TopicMessage>> messages{};
+    std::weak_ptr<std::vector<Missed>> missed{};
+  };
+  std::vector<Subscribed> subscriptions{};
   std::uint64_t last_placed_subscription = 0;
 
  private:

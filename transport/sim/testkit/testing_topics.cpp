@@ -10,7 +10,7 @@ Result<void> Cluster::publish_raw(std::string_view node, std::string_view topic,
   auto& publisher = impl_->node(node);
   if (auto why = impl_->cannot_ask(node)) return *why;
   if (auto good = check_publication(topic, message, body); !good) return good;
-  return publisher.driver()->ingress().tell(protocol::event::PublishTopic{
+  return publisher.driver()->ingress().publish(protocol::event::PublishTopic{
       std::string(topic), std::string(message), std::move(body), options.reliable});
 }
 
@@ -19,7 +19,7 @@ Result<Subscription> Cluster::subscribe(std::string_view node, std::string_view 
   if (auto why = impl_->cannot_ask(node)) return *why;
   if (auto good = check_topic_pattern(pattern); !good) return good.error();
   const Subscription subscription;
-  impl_->subscriptions.emplace_back(subscription.messages_);
+  impl_->subscriptions.push_back({subscription.messages_, subscription.missed_});
   const std::uint64_t key = impl_->subscriptions.size();
   subscriber.submit(
       protocol::event::SubscribeTopic{protocol::SubscriberKind::program, key, std::string(pattern)});
@@ -35,10 +35,13 @@ void Cluster::Impl::on_event(const sim::SimNode& /*node*/, const protocol::Event
 }
 
 void Cluster::Impl::on_effect(const sim::SimNode& /*node*/, const protocol::Effect& effect) {
-  const auto* delivery = get_if<protocol::effect::TopicDelivery>(&effect);
-  if (delivery == nullptr) return;
-  if (const auto messages = subscriptions.at(delivery->subscription - 1).lock())
-    messages->push_back(*delivery->message);
+  if (const auto* delivery = get_if<protocol::effect::TopicDelivery>(&effect)) {
+    if (const auto messages = subscriptions.at(delivery->subscription - 1).messages.lock())
+      messages->push_back(*delivery->message);
+  } else if (const auto* loss = get_if<protocol::effect::TopicLoss>(&effect)) {
+    if (const auto missed = subscriptions.at(loss->subscription - 1).missed.lock())
+      missed->push_back(loss->missed);
+  }
 }
 
 }  // namespace processhub::testing

@@ -71,7 +71,7 @@ runtime::WorkerEngine::Options SimWorkers::engine_options() {
 
 void SimWorkers::before_handler(const runtime::WorkerCell& cell, const protocol::PostedMessage& message) {
   if (cell.setup().hosted) return;  // HostLog records what a host begins
-  if (const auto number = site_.classes == nullptr ? message_number(message.body) : 0; number != 0)
+  if (const auto number = site_.classes == nullptr ? message_number(message.content()) : 0; number != 0)
     site_.log.handled.push_back({number, workers_.at(cell.serial()).activation, site_.scheduler.now()});
   if (site_.rng.chance(site_.faults.worker.crash)) throw std::runtime_error("fault worker_crash");
 }

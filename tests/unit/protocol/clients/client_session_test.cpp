@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/protocol/clients/client_session.hpp"
+#include "core/protocol/links/handshake.hpp"
 
 namespace client_session_test {
 
@@ -14,15 +15,6 @@ namespace {
 
 const NodeId kClient = NodeId::of("client", 1);
 const NodeId kNode = NodeId::of("node", 2);
-
-template <class M>
-Bytes frame_of(FrameType type, const M& message) {
-  Bytes frame;
-  put_preamble(frame, type);
-  Writer writer(frame);
-  put(writer, message);
-  return frame;
-}
 
 /// The node's end of the conversation: answers hellos, and each request with its own verb.
 struct FakeNode {

@@ -234,6 +234,7 @@ std::optional<Finding> audit(const Recorder& recorder, const History& history,
   audit_erasures(evidence);
   audit_handlers(evidence);
   audit_messages(evidence);
+  audit_topics(evidence);
   return {};
 } catch (const Finding& finding) {
   return finding;

@@ -93,6 +93,7 @@ void require(bool holds, const char* rule, const Parts&... parts) {
 
 void audit_handlers(const Evidence& e);
 void audit_messages(const Evidence& e);
+void audit_topics(const Evidence& e);
 void audit_children(const Evidence& e);
 void audit_erasures(const Evidence& e);
 

@@ -257,13 +257,13 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
     return;
   // It is refused if "the handler is transactional and the child is not durable".
   if (mark_of(step) == "transactional" && !e.remainders[worker].is_durable) return;
-  // Topics: a node that joins has no peers yet. Its registry is empty, too.
+  // A node that joins has no peers yet, and its registry is empty.
   const auto joins = [&](const Action& join) {
     return join.node == message.node && join.issued < message.issued &&
            message.issued < join.issued + e.with_slack(1s);
   };
   const auto leaves = [&](const Action& leave) { return leave.node == message.node; };
-  if ((!step.is("cast") || e.any("leave", leaves)) && e.any("join", joins)) return;
+  if ((step.is("broadcast") || (step.is("cast") && e.any("leave", leaves))) && e.any("join", joins)) return;
   const auto runs = e.runs_of(message, worker);
   const auto has_arrived = [&](const Run* run) {
     // "The message that threw is dropped." "If `on_stop` throws, that counts as an exception of the handler."

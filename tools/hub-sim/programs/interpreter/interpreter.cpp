@@ -105,6 +105,15 @@ void Interpreter::on_answer(const SendAnswer& answer) {
   (void)end_run(*cursor);
 }
 
+void Interpreter::on_missed(const Missed& loss) {
+  static const Step kMissed{"missed"};
+  if (recorder_.is_closed) return;
+  const auto cursor = begin_run(kMissed, 0, false);
+  const auto& segment = segment_of(*cursor);
+  recorder_.write([&](History& history, Moment) { history.reports.push_back({loss, &segment}); });
+  (void)end_run(*cursor);
+}
+
 // -- runs
 
 Interpreter::CursorPtr Interpreter::begin_run(const Step& script, Number cause, bool is_handler) {

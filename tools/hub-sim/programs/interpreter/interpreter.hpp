@@ -44,6 +44,7 @@ class Interpreter : public Worker {
   void reply(Order order, Reply<Receipt> to);
   Result<Bytes> raw(std::string_view name, std::string_view body);
   void on_answer(const SendAnswer& answer);
+  void on_missed(const Missed& loss);
   Contents contents(ReadContents /*request*/) const { return {self_.segments(), table()}; }
   SegmentCount view() const { return {self_.segments().size()}; }
 

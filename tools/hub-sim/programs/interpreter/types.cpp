@@ -69,6 +69,7 @@ class WithState : public Interpreter {
     add_form<&Interpreter::const_task>(h, "const_task");
     add_form<&Interpreter::reply>(h, "reply");
     h.template on_raw<&Interpreter::raw>().template on<&Interpreter::on_answer>();
+    h.template on<&Interpreter::on_missed>();
     h.template on<&Interpreter::contents>().template view<&Interpreter::view>();
   }
   State& state() { return state_; }

@@ -16,9 +16,9 @@ using Weights = std::vector<std::pair<std::string, int>>;
 // clang-format off
 const Weights kOutsideSteps{{"call", 12}, {"send", 8}, {"cast", 4}, {"publish", 4}, {"broadcast", 1}, {"repeat", 2},
     {"inspect", 1}, {"ensure", 3}, {"start", 1}, {"stop", 2}, {"restart", 2}, {"migrate", 3}, {"metadata", 1},
-    {"join", 3}, {"leave", 3}, {"drain", 1}, {"undrain", 1}};
+    {"join", 3}, {"leave", 3}, {"drain", 1}, {"undrain", 1}, {"listen", 1}};
 const Weights kFaultSteps{{"crash", 4}, {"vanish", 1}, {"pause", 1}, {"isolate", 3}, {"cut_store", 2}, {"heal", 3},
-    {"full_stop", 2}, {"copy_file", 1}};
+    {"full_stop", 2}, {"copy_file", 1}, {"flood", 1}, {"cut_listener", 1}};
 const Weights kScriptSteps{{"put", 8}, {"call", 8}, {"send", 8}, {"cast", 3}, {"ask", 3}, {"remind", 5}, {"publish", 2},
     {"broadcast", 1}, {"call_all", 1}, {"forget_reminder", 1}, {"subscribe", 1}, {"unsubscribe", 1}, {"ensure", 3},
     {"start", 1}, {"stop", 2}, {"restart", 1}, {"migrate", 2}, {"metadata", 1}, {"lock", 1}, {"operate", 1}, {"look", 1},
@@ -51,7 +51,10 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "workflows workflow.keep begin begin.ms cluster.store_delay_max",
     "crowd send remind worker.entity crowd.busy faults.activation_rate",
     "worker.entity worker.expire worker.idle send send.ms remind call.key send.key repeat config.key_retention",
-    "spoil cast send after task call.key", "crowd crowd.size faults.store_write_cost faults.inbox_limit send call.timeout"};
+    "spoil cast send after task call.key", "crowd crowd.size faults.store_write_cost faults.inbox_limit send call.timeout",
+    "bus publish listen restart migrate task sleep exclusive throw faults.mailbox_limit faults.topic_buffer_bytes isolate heal",
+    "bus publish listen join join.one_seed leave crash flood cut_listener heal faults.reset faults.link_ring_bytes",
+    "bus publish migrate join leave flood config.migration config.redundancy cluster.worker_turn_max cluster.worker_start_max"};
 // clang-format on
 
 class Generator {
@@ -68,11 +71,13 @@ class Generator {
         steps.push_back({"ensure", {{"to", std::to_string(number)}, {"awaited", ""}}});
     if (is_of_theme("crowd") || rng_.chance(0.05)) add_crowd(steps);
     if (workflows_ > 0 && rng_.chance(0.8)) steps.push_back({"begin", {{"sent", ""}}});
+    if (is_of_theme("listen")) add_listeners(steps);
     for (int left = between(5, 30); left > 0; --left) {
       if (workflows_ > 0 && rng_.chance(0.6)) add_steps_for_flow(steps);
       if (has_faults_ && rng_.chance(0.15)) steps.push_back(outside_step(pick(kFaultSteps)));
       if (steps.back().is("full_stop") && is_of_theme("calls_after_full_stop")) call_all_workers(steps);
       add_burst(steps);
+      if (steps.back().has("one_seed") || (is_of_theme("bus") && rng_.chance(0.6))) add_publications(steps);
       if (has_keeper_ && rng_.chance(0.4)) add_writes(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
     }
@@ -145,6 +150,8 @@ class Generator {
       offer(step, name, 0.3, {"0.003", "0.01"});
     offer(step, "call_memory", 0.2, {"1", "3"});
     if (offer(step, "mailbox_limit", 0.2, {"2", "5"})) offer(step, "mailbox_policy", 1, {"drop_oldest"});
+    offer(step, "topic_buffer_bytes", 0.2, {"1024", "4096", "2000000"});
+    offer(step, "link_ring_bytes", 0.1, {"1048576"});
     offer(step, "store_write_cost", 0.2, {"2ms", "10ms"});
     offer(step, "inbox_limit", 0.2, {"1", "3"});
     offer(step, "activation_rate", 0.1, {"8", "40"});
@@ -222,6 +229,9 @@ class Generator {
   /// Repeats of an input wait in the inbox together.
   void add_steps_for_flow(std::vector<Step>& steps) {
     const auto step = step_for_flow();
+    if (step.is("begin") && is_of_theme("workflow.keep") && rng_.chance(0.5))
+      steps.push_back(
+          {"wait", {{"ms", rng_.pick(Words{"50", "150", "450", "700"})}}});  // until just after `keep`
     steps.insert(steps.end(), step.is("begin") ? between(1, 3) : 1, step);
   }
 
@@ -251,6 +261,25 @@ class Generator {
       offer(write, "key", 0.2), offer(write, "client", 0.2);
       if (rng_.chance(0.3)) steps.push_back({"wait", {{"ms", rng_.pick(Words{"1", "3", "10"})}}});
     }
+  }
+
+  void add_listeners(std::vector<Step>& steps) {
+    steps.push_back({"listen", {{"via", std::to_string(between(0, 3))}}});
+    steps.push_back({"listen", {{"via", std::to_string(between(0, 3))}, {"client", ""}}});
+    steps.push_back({"wait", {{"ms", "100"}}});
+  }
+
+  /// More than a small mailbox or outbox takes. A node that has just started publishes them itself, and its
+  /// one seed stays until it has joined.
+  void add_publications(std::vector<Step>& steps) {
+    const bool has_one_seed = steps.back().has("one_seed");
+    Step step{"publish", {{"via", steps.back().is("join") ? "11" : std::to_string(between(0, 3))}}};
+    offer(step, "lossy", 0.3);
+    for (int left = between(1, 8); left > 0; --left) {
+      steps.push_back(step);
+      if (rng_.chance(0.2)) steps.push_back({"wait", {{"ms", rng_.pick(Words{"1", "3", "10"})}}});
+    }
+    if (has_one_seed) steps.push_back({"wait", {{"ms", "150"}}});
   }
 
   /// Messages of one kind to one worker share a save, or form a backlog. Requests race.
@@ -303,6 +332,10 @@ class Generator {
     if (step.is("isolate")) offer(step, "with_store", 0.7);
     if (step.is("join") && rng_.chance(0.5)) step.options["again"];
     if (step.is("join")) offer(step, "old", 0.5);
+    if (step.is("join") && !has_faults_) offer(step, "one_seed", 0.3);
+    if (step.is("listen")) offer(step, "client", 0.5);
+    if (step.is("cut_listener")) offer(step, "all", 0.5);
+    if (step.is("flood")) step.options["size"] = rng_.pick(Words{"2", "9"}), offer(step, "lossy", 0.3);
     if (step.is("join") && has_faults_) offer(step, "storeless", 0.3);
     if (step.is("join full_stop") && has_faults_) offer(step, "file", 0.6, {"old", "missing"});
     if (step.is("full_stop") && rng_.chance(0.5)) step.options["all"];

@@ -45,6 +45,10 @@ std::string History::str() const {
                                                                   one.error->message)
                                                     : "ok " + one.detail));
   }
+  for (const auto& [loss, segment] : reports)
+    events.emplace(segment->at,
+                   fmt::format("    missed {} {} of {}{}", loss.count, loss.reliable ? "reliable" : "lossy",
+                               loss.publisher.str(), loss.exact ? "" : ", inexact"));
   for (const auto& one : erasures.value_or(std::vector<Erasure>())) events.emplace(one.logged, one.line);
   for (std::size_t number = 0; number < replays.size(); ++number)
     for (const auto& sight : replays[number].path)

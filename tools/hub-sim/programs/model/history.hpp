@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "processhub/child.hpp"
+#include "processhub/topic.hpp"
 #include "tools/hub-sim/programs/model/program.hpp"
 
 namespace processhub::programs {
@@ -86,6 +87,20 @@ struct Action {
   bool has_succeeded() const { return is_done() && !error; }
 };
 
+/// A worker has handled a Missed.
+struct LossReport {
+  Missed loss{};
+  const Segment* segment = nullptr;
+};
+
+/// What a subscription of a node's program, or of a client, has received by the end.
+struct Listener {
+  const Action* action = nullptr;
+  std::vector<TopicMessage> messages{};
+  std::vector<Missed> missed{};
+  bool is_connected = true;
+};
+
 /// A node has logged that it erases a worker's durable data.
 struct Erasure {
   int worker = 0;
@@ -148,6 +163,8 @@ struct History {
   std::deque<Run> runs{};
   std::deque<Segment> segments{};
   std::deque<Action> actions{};
+  std::deque<LossReport> reports{};
+  std::vector<Listener> listeners{};
   std::deque<Replay> replays{};
   std::deque<Work> works{};
   std::map<std::string, Moment> first_reached{};   ///< by incarnation and label of a workflow's step

@@ -10,7 +10,8 @@ namespace processhub::programs {
 
 namespace {
 
-constexpr std::string_view kFaultVerbs = "faults crash vanish pause isolate cut_store full_stop copy_file";
+constexpr std::string_view kFaultVerbs =
+    "faults crash vanish pause isolate cut_store full_stop copy_file flood cut_listener";
 constexpr std::string_view kOtherVerbs =
     "cluster config worker on_start on_stop on_role wait join leave drain undrain heal repeat inspect "
     "call call_all cast send ask publish broadcast remind forget_reminder subscribe unsubscribe "
@@ -18,7 +19,7 @@ constexpr std::string_view kOtherVerbs =
     "after every cancel post spawn monitor unmonitor open busy put "
     "sleep await saved blocking completion gate error throw drop finish stop_self "
     "crowd spoil workflow run receive first_of loop patch now status begin signal cancel_workflow result "
-    "deploy";
+    "deploy listen";
 
 /// Of all steps but those that pass theirs to the simulator or the hub.
 constexpr std::string_view kOptions =
@@ -27,7 +28,7 @@ constexpr std::string_view kOptions =
     "defers_moves timer subscribes to via at_home awaited client with_store again only ms far node ordinary "
     "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
     "user traced old storeless file attempts cancellable fails each other sent unread "
-    "keep expire index large busy size";
+    "keep expire index large busy size one_seed";
 
 bool is_option(const std::string& name, const std::string& value) {
   static const std::map<std::string_view, std::string_view> kChoices{

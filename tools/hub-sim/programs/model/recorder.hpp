@@ -29,6 +29,7 @@ inline constexpr std::chrono::seconds kRequestTimeout{10};
 inline constexpr std::chrono::seconds kCallTimeout{20};
 inline constexpr const char* kTag = "tagged";
 inline constexpr const char* kTopic = "news";
+inline constexpr const char* kFloodTopic = "flood";  ///< only clients subscribe to it
 /// A save is rejected if it has a message for this id, or a state of this size.
 inline constexpr const char* kRejectedReceiver = "rejected";
 inline constexpr std::size_t kMaxState = 256 * 1024;

@@ -13,9 +13,10 @@ namespace {
 constexpr Time kGreeted{100};
 
 /// Of p/1: x1 y2 x3 y4 x5 y6, which came at 10, 20 … 60 µs.
-std::string owed(CatchUp& client, std::size_t budget = 100) {
+std::string owed(CatchUp& client, std::size_t budget = 100, std::uint64_t first = 1,
+                 Time complete_since = {}) {
   TopicLog log;
-  for (std::uint64_t order = 1; order <= 6; ++order) {
+  for (std::uint64_t order = first; order <= 6; ++order) {
     auto item = std::make_shared<NumberedTopic>();
     item->topic.push_back(order % 2 == 1 ? 'x' : 'y');
     item->publisher = NodeId::of("p", 1);
@@ -24,7 +25,13 @@ std::string owed(CatchUp& client, std::size_t budget = 100) {
     log.add(item);
   }
   std::string sent;
-  client.read(log, budget, [&](const NumberedTopic& m) { sent += m.topic + std::to_string(m.order); });
+  client.read({NodeId::of("p", 1), log, 6, Time(60), complete_since}, budget,
+              [&]<class Owed>(const Owed& one) {
+                if constexpr (std::is_same_v<Owed, TopicGap>)
+                  sent += "(" + std::to_string(one.after) + "," + std::to_string(one.upto) + "]";
+                else
+                  sent += one->topic + std::to_string(one->order);
+              });
   return sent;
 }
 
@@ -48,6 +55,15 @@ TEST_CASE("catch-up: owed is what came while it was wanted, behind what the clie
     CatchUp client(row.args, kGreeted);
     CHECK(owed(client) == row.owed);
   }
+}
+
+TEST_CASE("catch-up: what the log lacks is a gap, unless it came before the client wanted anything") {
+  CatchUp behind({.patterns = {"x"}, .ages = {100}, .had = {{"p", 1, 1}}}, kGreeted);
+  CHECK(owed(behind, 100, 4, Time(30)) == "(1,3]x5");
+  CatchUp without_any({.patterns = {"x"}, .ages = {100}}, kGreeted);
+  CHECK(owed(without_any, 100, 7, Time(60)) == "(0,6]");
+  CatchUp late({.patterns = {"x"}, .ages = {65}}, kGreeted);
+  CHECK(owed(late, 100, 4, Time(30)) == "x5");
 }
 
 TEST_CASE("catch-up: patterns may change between two slices") {

@@ -1,0 +1,204 @@
+// The part of WorkerCursors for a child that moves: its place leaves this node, or comes here.
+#include <algorithm>
+#include <utility>
+
+#include "core/protocol/topics/worker_cursors.hpp"
+
+namespace processhub::protocol {
+
+// -- at the old node
+
+void WorkerCursors::hand_over(const LocalChild& child, NodeId to) {
+  auto* subscription = find_serial(child.serial);
+  if (subscription == nullptr || subscription->is_up) return;
+  subscription->to = to;
+  depart(*subscription);
+}
+
+/// A worker that was only prepared has had nothing, and the child's own node still has its cursor.
+void WorkerCursors::on_gone(const LocalChild& child, NodeId to) {
+  auto* subscription = keys_.empty() ? nullptr : find(child.uid);
+  if (subscription == nullptr) return;
+  if (to && !child.only_prepared) return redirect(child.uid, to);
+  if (!child.only_prepared)
+    meter_.count(LossPlace::worker, subscription->cursor.returned(), child.spec->spec.id);
+  erase(*subscription);
+}
+
+bool WorkerCursors::keeps_place_of(const Uid& uid) const {
+  const auto key = keys_.find(uid);
+  return key != keys_.end() && subscriptions_.at(key->second).serial == 0;
+}
+
+std::vector<Uid> WorkerCursors::kept_places() const {
+  std::vector<Uid> uids;
+  for (const auto& [key, subscription] : subscriptions_)
+    if (subscription.serial == 0) uids.push_back(subscription.uid);
+  return uids;
+}
+
+void WorkerCursors::redirect(const Uid& uid, NodeId node) {
+  auto* subscription = find(uid);
+  if (subscription == nullptr || subscription->serial != 0 || std::exchange(subscription->to, node) == node)
+    return;
+  depart(*subscription);
+}
+
+/// A place that has yet to come here is passed on when it does.
+void WorkerCursors::depart(Subscription& subscription) {
+  if (!subscription.to || subscription.to == ctx_.self()) return;
+  if (subscription.awaits_place()) return transfers_.announce(subscription.uid, subscription.to);
+  subscription.serial != 0 ? tell_place(subscription) : leaving_.push_back(subscription.uid);
+}
+
+void WorkerCursors::tell_departed() {
+  for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
+    auto* subscription = find(uid);
+    if (subscription == nullptr || subscription->serial != 0 || subscription->awaits_place()) continue;
+    if (active_child(uid) != nullptr) subscription->to = {};
+    if (!subscription->to || subscription->to == ctx_.self()) continue;
+    tell_place(*subscription);
+    erase(*subscription);
+  }
+}
+
+void WorkerCursors::tell_place(Subscription& subscription) {
+  if (has_subscribed(subscription)) end_inherited(subscription, false);
+  const auto& patterns = tree_.patterns_of(subscription.subscriber());
+  if (!std::exchange(subscription.is_told, true)) {
+    if (subscription.is_behind && !patterns.empty()) catch_up(subscription);
+    if (!std::exchange(subscription.is_behind, true)) receiver_.raise(subscription.cursor.had());
+  }
+  auto place = subscription.cursor.place();
+  place.uid = subscription.uid;
+  place.since = subscription.since;
+  place.patterns.assign(patterns.begin(), patterns.end());
+  if (subscription.inherited.has_losses()) place.unreported.push_back({.reliable = true});
+  transfers_.send(std::move(place), subscription.to);
+}
+
+bool WorkerCursors::has_unsent_places() const {
+  return transfers_.is_sending() || std::ranges::any_of(subscriptions_, [this](const auto& known) {
+           return known.second.awaits_place() && known.second.to && known.second.to != ctx_.self();
+         });
+}
+
+/// If the child runs again after all, it waits for a place in vain, and gets an inexact report.
+void WorkerCursors::purge() {
+  transfers_.purge();
+  for (auto next = subscriptions_.begin(); next != subscriptions_.end();) {
+    auto& subscription = (next++)->second;
+    if (subscription.serial == 0 && ctx_.now >= subscription.expires &&
+        active_child(subscription.uid) == nullptr)
+      erase(subscription);
+  }
+}
+
+// -- at the new node
+
+/// Should no place come, it goes on with what has come here from now on.
+void WorkerCursors::await_place(Subscription& subscription, Duration patience) {
+  if (!std::exchange(subscription.is_behind, true)) receiver_.raise(subscription.cursor.had());
+  const auto due = ctx_.now + patience;
+  subscription.place_due = subscription.awaits_place() ? std::max(subscription.place_due, due) : due;
+  wake(subscription, subscription.place_due);
+}
+
+/// The place of a prepared worker is sent only when its move is certain.
+void WorkerCursors::give_up_place(Subscription& subscription) {
+  if (supervisor_.is_prepared(subscription.uid)) return await_place(subscription, kPlacePatience);
+  subscription.place_due = kNever;
+  lose(subscription, {.reliable = true});
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
+    subscription.cursor.had()[{publisher, false}] = at.lossy;  // that report stands for both kinds
+  });
+  depart(subscription);
+}
+
+void WorkerCursors::on(NodeId from, TopicPlace&& message) {
+  constexpr Duration kAnnouncedPatience = std::chrono::seconds(10);
+  const auto uid = message.uid ? message.uid : message.owner;
+  auto place = transfers_.take(from, std::move(message));
+  if (!uid) return;
+  auto* known = find(uid);
+  const auto* child = active_child(uid);
+  const bool has_cursor = known != nullptr && !known->awaits_place();
+  if (has_cursor && !place) return;
+  if (has_cursor && std::exchange(known->takes_late_place, false)) {
+    for (const auto& loss : place->unreported) known->cursor.losses().add_report(loss);
+    return lose(*known, {.reliable = true});
+  }
+  // Unless its worker here has handed over and is ending, the place is a repeat, or another instance's.
+  if (has_cursor && child != nullptr && (!known->is_told || child->state != LocalState::stopping)) return;
+  if (has_cursor) erase(*known);
+  auto& subscription = known != nullptr && !has_cursor ? *known : add(uid);
+  place ? adopt(subscription, std::move(*place)) : await_place(subscription, kAnnouncedPatience);
+  if (child != nullptr && child->state == LocalState::running) attach(subscription, *child);
+}
+
+void WorkerCursors::adopt(Subscription& subscription, CursorPlace place) {
+  auto inherited = subscription.inherited.end(false);
+  const auto own = tree_.patterns_of(subscription.subscriber());
+  for (const auto& pattern : place.patterns) {
+    if (own.contains(pattern) || !check_topic_pattern(pattern)) continue;
+    inherited.insert(pattern);
+    tree_.add(subscription.subscriber(), pattern);
+  }
+  subscription.inherited.inherit(std::move(inherited));
+  subscription.since = place.since;
+  subscription.place_due = kNever;
+  subscription.is_behind = true;
+  const bool knows_patterns = !place.patterns.empty();
+  complete_orders(subscription, place);
+  subscription.cursor.adopt(std::move(place));
+  if (knows_patterns) catch_up(subscription);
+  wake(subscription, ctx_.now);
+  depart(subscription);
+}
+
+/// A publisher that the place does not name has just begun, or it is gone and the old node never heard it.
+/// Then only what came while the child listened is owed.
+void WorkerCursors::complete_orders(Subscription& subscription, CursorPlace& place) {
+  const auto& own = subscription.cursor.had();
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
+    if (const auto lossy = own.find({publisher, false}); place.has_only_orders)
+      place.had[{publisher, false}] = own.empty() ? at.lossy : lossy != own.end() ? lossy->second : 0;
+    if (publisher == ctx_.self() || membership_.is_up(publisher)) return;
+    const auto first = history_.log_of(publisher).first_since(publisher, place.since, at.reliable + 1);
+    place.had.try_emplace({publisher, true}, first - 1);
+    if (at.last_came < place.since) place.had.try_emplace({publisher, false}, at.lossy);
+  });
+  if (place.has_only_orders) lose(subscription, {.reliable = false});
+}
+
+/// From the history, which has only reliable publications. Afterwards the cursor keeps the orders that this
+/// node has not reached yet.
+void WorkerCursors::catch_up(Subscription& subscription) {
+  auto& cursor = subscription.cursor;
+  const auto& patterns = tree_.patterns_of(subscription.subscriber());
+  const auto is_wanted = [&](const TopicMessage& publication) {
+    return std::ranges::any_of(
+        patterns, [&](const auto& pattern) { return topic_matches(pattern, publication.topic); });
+  };
+  subscription.is_behind = false;
+  TopicOrders here;
+  receiver_.raise(here);
+  for (const auto& [key, order] : here) cursor.had().try_emplace(key, 0);
+  for (auto& [key, had] : cursor.had()) {
+    if (patterns.empty()) break;
+    const auto [publisher, reliable] = key;
+    std::uint64_t lacking = 0;
+    if (reliable) {
+      const auto reading = history_.read_after({publisher, had});
+      for (const auto& item : reading.items)
+        if (had = item->order; is_wanted(*item)) hold(subscription, item);
+      lacking = reading.lacking;
+    } else if (here[key] > had) {
+      lacking = here[key] - had - cursor.count_new_lossy(publisher);
+    }
+    if (lacking != 0) lose(subscription, {{}, publisher, lacking, reliable, false});
+  }
+  std::erase_if(cursor.had(), [&](const auto& had) { return had.second <= here[had.first]; });
+}
+
+}  // namespace processhub::protocol
