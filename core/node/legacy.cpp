@@ -30,6 +30,7 @@ void LegacyKeeper::let_go(std::uint64_t serial, std::vector<protocol::PostedMess
   const auto id = ids_.find(serial);
   for (auto& m : leftovers) {
     if (m.reply || id == ids_.end()) continue;
+    m.unshare();
     legacy_.casts.push_back({m.take(), id->second});
   }
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/api/losses.hpp"
@@ -43,14 +44,20 @@ struct PostedMessage : ChildMessage {
   ReplyRef reply{};
   Time until{};            ///< of a call: its deadline
   CallNumberPtr number{};  ///< of a message to a durable child
-  /// Has the body in place of `body`, for all receivers of a publication. That of a broadcast has no topic.
+  /// Has the body in place of `body`: of a publication or a long broadcast for all its receivers, or of a
+  /// report of losses. Only that of a publication has a topic.
   std::shared_ptr<const TopicMessage> shared{};
 
   std::string_view content() const { return shared ? shared->body : body; }
   /// Null: it is no publication.
   const TopicMessage* topic() const { return shared && !shared->topic.empty() ? shared.get() : nullptr; }
-  /// A publication or the report of a loss. It stays with the subscription, and is never routed by id.
-  bool is_for_subscriber() const { return topic() != nullptr || (!reply && kind() == MessageKind::missed); }
+  bool is_loss_report() const { return shared && shared->topic.empty() && kind() == MessageKind::missed; }
+  /// It stays with the subscription, and is not routed by id.
+  bool is_for_subscriber() const { return topic() != nullptr || is_loss_report(); }
+  /// Before it is routed again, as a cast.
+  void unshare() {
+    if (shared) body = std::exchange(shared, nullptr)->body;
+  }
   bool is_suspect() const { return number && number->is_suspect; }
 };
 

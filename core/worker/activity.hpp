@@ -99,8 +99,12 @@ class alignas(128) TurnState {
     return batch;
   }
   std::unique_ptr<MailItem> drop_oldest_message() {
+    return pop_message_if([](const protocol::PostedMessage&) { return true; });
+  }
+  template <class Wanted>
+  std::unique_ptr<MailItem> pop_message_if(Wanted wanted) {
     const LockGuard guard(lock_);
-    auto item = batch_.drop_oldest_message();
+    auto item = batch_.pop_message_if(wanted);
     publish_size();
     return item;
   }

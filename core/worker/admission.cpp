@@ -82,7 +82,8 @@ bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, 
     if (found == nullptr || !accepts(**found, path)) return false;
     if ((*found)->durable() != nullptr && rings_past_mailbox(shard, *found, message)) return true;
     if ((*found)->setup().entity && is_stop(message)) watch_stop(**found);
-    if (!full(**found, message)) {
+    // A subscription posts only a few reports at a time, and needs them most when its mailbox is full.
+    if (!full(**found, message) || message.is_loss_report()) {
       admit(shard, *found, message, left);
       return true;
     }
@@ -91,8 +92,7 @@ bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, 
       continue;
     }
     const CellPtr cell = *found;
-    // A report that displaced a publication would cause the next report.
-    if (policy_ != Policy::drop_oldest || message.kind() == MessageKind::missed) {
+    if (policy_ != Policy::drop_oldest) {
       shard.unlock();
       engine_.drop_message(*cell, message, full_);
       return true;
@@ -126,10 +126,11 @@ bool Admission::may_wait(const WorkerCell& cell, Path path) const {
 
 /// Returns the oldest messages, which it has taken out.
 MailQueue Admission::make_room(WorkerCell& cell, const protocol::PostedMessage& message) const {
+  const auto may_drop = [](const protocol::PostedMessage& one) { return !one.is_loss_report(); };
   MailQueue dropped;
   while (full(cell, message)) {
-    auto oldest = cell.turn().drop_oldest_message();
-    if (!oldest) oldest = cell.activity()->inbox.drop_oldest_message();
+    auto oldest = cell.turn().pop_message_if(may_drop);
+    if (!oldest) oldest = cell.activity()->inbox.pop_message_if(may_drop);
     if (!oldest) break;  // the running turn has it
     dropped.push_back(std::move(oldest));
   }

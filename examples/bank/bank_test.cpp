@@ -16,6 +16,7 @@ namespace {
 struct Bank {
   explicit Bank(std::uint64_t seed = 1) : cluster({.seed = seed, .types = add_bank(types)}) {
     cluster.add_nodes({"a", "b", "c"});
+    REQUIRE(cluster.settle());
     cluster.add_client("teller");
     REQUIRE(cluster.call("teller", "account/ada", Deposit{1'000}));
   }

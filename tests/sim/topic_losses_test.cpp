@@ -65,6 +65,28 @@ class LateBoard : public Board {
   }
 };
 
+class TwoStepBoard : public LateBoard {
+ public:
+  void on_start(StartReason reason) override {
+    ctx().subscribe("first");
+    LateBoard::on_start(reason);
+  }
+};
+
+class SlowBoard : public Worker {
+ public:
+  static void handlers(Handlers<SlowBoard>& h) { h.on<&SlowBoard::item>(exclusive).on<&SlowBoard::missed>(); }
+  void on_start(StartReason /*reason*/) override { ctx().subscribe("news.>"); }
+  Seen seen{};
+
+ private:
+  Task<> item(Item m) {
+    seen.numbers.push_back(m.n);
+    co_await ctx().sleep(20ms);
+  }
+  void missed(const Missed& loss) { seen.losses.push_back(loss); }
+};
+
 /// As a worker of release 0.4.
 class RawBoard : public Worker {
  public:
@@ -98,7 +120,11 @@ struct Bus : testing::Cluster {
   }
   static testing::ClusterOptions options(const std::function<void(HubConfig&)>& adjust) {
     testing::ClusterOptions options;
-    options.types.add<Board>("board").add<LateBoard>("late").add<RawBoard>("raw");
+    options.types.add<Board>("board")
+        .add<LateBoard>("late")
+        .add<TwoStepBoard>("two_step")
+        .add<SlowBoard>("slow")
+        .add<RawBoard>("raw");
     options.config.migration.name = "hot_swap";
     adjust(options.config);
     return options;
@@ -136,6 +162,45 @@ TEST_CASE("topic losses: a full mailbox reports what it drops, without a later p
     bus.run_for(100ms);
     CHECK(bus.seen().repeated == 40);
   }
+}
+
+TEST_CASE("topic losses: reports reach a worker while it is overloaded, and leave room for publications") {
+  for (const char* policy : {"reject", "drop_oldest"}) {
+    CAPTURE(policy);
+    Bus bus([&](HubConfig& config) { config.mailbox_limit = 10, config.mailbox_policy = policy; });
+    bus.start_on("b", "slow");
+    for (int left = 300; left > 0; --left) bus.publish_next(10), bus.run_for(10ms);
+    const auto& seen = bus.worker<SlowBoard>("w")->seen;
+    CHECK(seen.losses.size() >= 5);
+    CHECK(seen.numbers.size() >= 100);
+  }
+}
+
+TEST_CASE(
+    "topic losses: a pattern that comes late is reported exactly, also after two quick restarts or moves") {
+  for (const bool moves : {false, true}) {
+    Bus bus;
+    bus.start_on("b", "two_step");
+    for (const char* node : {"c", "a"}) {
+      REQUIRE((moves ? bus.migrate("a", "w", node).ok() : bus.restart_child("a", "w").ok()));
+      bus.run_for(50ms);
+      bus.publish_next(5);
+      bus.run_for(50ms);
+    }
+    bus.run_for(1s);
+    CHECK(exact_sum(bus.worker<TwoStepBoard>("w")->seen.losses) == 10);
+  }
+}
+
+TEST_CASE("topic losses: a worker that moves on after a takeover, before it has subscribed, is notified") {
+  Bus bus;
+  bus.start_on("b", "late");
+  bus.crash("b");
+  REQUIRE(bus.run_until([&] { return !bus.runs_on("w").empty(); }, 10s));
+  bus.run_for(50ms);
+  REQUIRE(bus.migrate("a", "w", bus.runs_on("w").at(0) == "a" ? "c" : "a"));
+  bus.run_for(2s);
+  CHECK(bus.worker<LateBoard>("w")->seen.losses == std::vector{Missed{.reliable = true}});
 }
 
 TEST_CASE("topic losses: waiting publications and reports move with their worker, whatever the history has") {

@@ -180,6 +180,7 @@ void Departure::end() {
   left_ = true;
   until_ = kNever;
   const Error stopped{ErrorCode::stopped, "the hub has stopped"};
+  topics_.on_end();
   requests_.fail_all(stopped);
   calls_.fail_all(stopped);
   ctx_.emit(effect::CompleteVoid{*token_, left_as_});

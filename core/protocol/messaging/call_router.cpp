@@ -245,7 +245,7 @@ constexpr std::size_t kAtOnce = 4'000;  // that waited, in one turn
 
 void CallRouter::reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed) {
   for (auto& message : messages) {
-    if (message.shared) message.body = std::exchange(message.shared, nullptr)->body;
+    message.unshare();
     if (message.reply.origin == ctx_.self()) calls_.own(CallToken(message.reply.token));
   }
   held_.put_back(std::move(messages), id, removed);

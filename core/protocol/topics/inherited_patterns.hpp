@@ -14,13 +14,14 @@ namespace processhub::protocol {
 class InheritedPatterns {
  public:
   void inherit(std::set<std::string> patterns) { patterns_ = std::move(patterns); }
+  void add(const std::string& pattern) { patterns_.insert(pattern); }
   bool empty() const { return patterns_.empty(); }
   std::size_t size() const { return patterns_.size(); }
   bool contains(const std::string& pattern) const { return patterns_.contains(pattern); }
 
   /// A loss that only these patterns match. It counts if the worker subscribes to its topic.
   void add_loss(const Missed& loss) { unclaimed_.add(loss); }
-  bool has_losses() const { return !unclaimed_.empty(); }
+  std::vector<Missed> losses() const { return unclaimed_.list(); }
   /// The worker subscribes. Returns what it has missed by doing that so late.
   std::vector<Missed> renew(const std::string& pattern) {
     patterns_.erase(pattern);

@@ -66,6 +66,11 @@ void LossMeter::tick() {
       log(static_cast<LossPlace>(place), losses);
 }
 
+void LossMeter::flush() {
+  for (auto& losses : unlogged_) losses.quiet_until = {};
+  tick();
+}
+
 Time LossMeter::next_deadline() const {
   Time due = kNever;
   for (const auto& losses : unlogged_)

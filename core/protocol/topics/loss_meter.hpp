@@ -19,6 +19,8 @@ class LossMeter {
   /// An inexact one counts as a gap.
   void count(LossPlace place, const Missed& loss, std::string_view who);
   void tick();
+  /// For a node that ends: logs all sums now.
+  void flush();
   Time next_deadline() const;
 
  private:

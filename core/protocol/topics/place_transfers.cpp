@@ -83,7 +83,8 @@ void PlaceTransfers::send_place(const CursorPlace& place, NodeId to, bool follow
                      .returned = place.returned,
                      .patterns = place.patterns,
                      .unreported = gaps_of(place.unreported),
-                     .unrepeated = gaps_of(place.unrepeated)};
+                     .unrepeated = gaps_of(place.unrepeated),
+                     .unclaimed = gaps_of(place.unclaimed)};
   for (const auto& [key, order] : place.had)
     (key.second ? message.had : message.had_lossy).push_back({key.first, order});
   const auto body = encode_body(message);
@@ -126,6 +127,7 @@ std::optional<CursorPlace> PlaceTransfers::take(NodeId from, TopicPlace&& messag
                     .patterns = std::move(message.patterns),
                     .unreported = losses_of(message.unreported),
                     .unrepeated = losses_of(message.unrepeated),
+                    .unclaimed = losses_of(message.unclaimed),
                     .has_only_orders = !message.waiting};
   for (const auto& [publisher, order] : message.had) place.had[{publisher, true}] = order;
   for (const auto& [publisher, order] : message.had_lossy) place.had[{publisher, false}] = order;

@@ -70,6 +70,7 @@ void TopicSender::note_drop(NodeId peer, Feed& feed) {
 void TopicSender::on_session_up(NodeId peer) {
   const auto [known, is_new] = feeds_.try_emplace(peer);
   if (!has_published()) return;
+  if (is_new) purge();  // an earlier incarnation of that node may have a full outbox
   auto& feed = known->second ? *known->second : open(peer);
   busy_.try_emplace(peer, &feed);
   feed.outbox.rewind();

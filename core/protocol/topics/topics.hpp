@@ -27,6 +27,7 @@ class Topics {
   bool on_client(std::uint64_t client, AdminRequest& request);
 
   void on_left(NodeId peer);
+  void on_end() { workers_.on_end(), meter_.flush(); }
   void purge();
   void flush() { sender_.flush(), clients_.flush(); }
   void tick();

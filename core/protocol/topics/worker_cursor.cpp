@@ -42,6 +42,11 @@ void WorkerCursor::add_returned(PostedMessage message) {
   returned_.push_back(std::move(message));
 }
 
+std::size_t WorkerCursor::count_publications() const {
+  const auto is_publication = [](const PostedMessage& message) { return message.topic() != nullptr; };
+  return waiting_.size() + static_cast<std::size_t>(std::ranges::count_if(returned_, is_publication));
+}
+
 std::uint64_t WorkerCursor::count_new_lossy(NodeId publisher) const {
   return static_cast<std::uint64_t>(std::ranges::count_if(waiting_, [&](const Item& item) {
     return !item->reliable && item->publisher == publisher && !has_had(*item);
@@ -70,13 +75,28 @@ PostedMessage WorkerCursor::message_of(Item publication) {
   return message;
 }
 
+/// Few enough that publications keep most of a small mailbox.
+std::vector<PostedMessage> WorkerCursor::take_reports() {
+  constexpr std::size_t kMostAtOnce = 256;
+  std::vector<PostedMessage> reports;
+  if (!last_report_.expired()) return reports;
+  for (const auto& loss :
+       losses_.take_reports(std::clamp<std::size_t>(limits_.messages / 2, 1, kMostAtOnce))) {
+    auto& report = reports.emplace_back();
+    report.message = Missed::ph_name;
+    report.shared = std::make_shared<const TopicMessage>(TopicMessage{.body = encode(loss)});
+    last_report_ = report.shared;
+  }
+  return reports;
+}
+
 CursorPlace WorkerCursor::place() const {
   CursorPlace place{
       .had = had_, .unreported = losses_.unreported().list(), .unrepeated = losses_.unrepeated().list()};
   for (const auto& message : returned_) {
-    if (message.shared)
+    if (message.topic() != nullptr)
       place.waiting.push_back(std::static_pointer_cast<const NumberedTopic>(message.shared));
-    else if (auto report = decode<Missed>(message.body))
+    else if (auto report = decode<Missed>(message.content()))
       place.unreported.push_back(std::move(*report));
   }
   place.returned = place.waiting.size();

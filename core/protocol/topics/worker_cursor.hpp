@@ -23,7 +23,8 @@ struct CursorPlace {
   std::vector<std::string> patterns{};
   std::vector<Missed> unreported{};
   std::vector<Missed> unrepeated{};
-  bool has_only_orders = false;  ///< it comes from a node up to 0.4, which sends only the reliable ones
+  std::vector<Missed> unclaimed{};  ///< as in InheritedPatterns
+  bool has_only_orders = false;     ///< it comes from a node up to 0.4, which sends only the reliable ones
 };
 
 class WorkerCursor {
@@ -53,13 +54,15 @@ class WorkerCursor {
   void put_back(std::vector<PostedMessage> leftovers);
   /// A message that has met no worker. It is older than all that hold() has got.
   void add_returned(PostedMessage message);
-  std::size_t returned() const { return returned_.size(); }
+  std::size_t count_publications() const;
   /// How many lossy publications of this node it holds behind had().
   std::uint64_t count_new_lossy(NodeId publisher) const;
   std::vector<PostedMessage> take_returned();
   Fifo<Item> take_waiting();
   /// With the losses that it repeats in `missed`.
   PostedMessage message_of(Item publication);
+  /// The next reports, as messages. None while earlier ones are in the mailbox, so they need no room there.
+  std::vector<PostedMessage> take_reports();
 
   /// A copy, because the worker may go on here after all.
   CursorPlace place() const;
@@ -83,6 +86,7 @@ class WorkerCursor {
   std::uint64_t bytes_ = 0;
   TopicOrders had_{};
   Losses losses_;
+  std::weak_ptr<const TopicMessage> last_report_{};  ///< it expires when the worker has handled it
 };
 
 }  // namespace processhub::protocol

@@ -14,7 +14,9 @@ namespace {
 constexpr Duration kMoreSubscriptions = std::chrono::milliseconds(10);
 /// Reports share the mailbox with publications, so losses are summed up for this long.
 constexpr Duration kBetweenReports = std::chrono::milliseconds(100);
-constexpr std::size_t kReportsAtOnce = 256;
+constexpr Duration kBetweenBatches = std::chrono::milliseconds(10);
+/// Workers that end soon after their start pass on patterns that none of them has subscribed to.
+constexpr std::size_t kMostInherited = 1'000;
 
 /// An entity has no cursor for its next activation. Its lossy publications go on as casts, unless it is
 /// durable.
@@ -73,16 +75,16 @@ WorkerCursors::Subscription& WorkerCursors::add(const Uid& uid) {
   return added;
 }
 
-/// A child in a later epoch may have subscribed on another node before.
+/// A child that has come from another node, or through a promotion of the hub, may have subscribed before. If
+/// it already runs, its place would have come by now.
 WorkerCursors::Subscription& WorkerCursors::add_for(const LocalChild& child) {
   auto& added = add(child.uid);
-  const bool has_past = !child.is_entity() && (child.epoch > 1 || supervisor_.is_prepared(child.uid));
-  if (has_past && child.state != LocalState::running) {
+  if (child.is_entity()) return added;
+  const bool was_elsewhere = child.epoch > 1 || supervisor_.is_prepared(child.uid);
+  if (was_elsewhere && child.state != LocalState::running)
     await_place(added, kPlacePatience);
-  } else if (has_past) {
-    added.takes_late_place = child.reason == RunReason::move;
-    if (child.reason == RunReason::takeover) lose(added, {.reliable = true});
-  }
+  else if (was_elsewhere || child.reason == RunReason::move)
+    lose(added, {.reliable = true});
   return added;
 }
 
@@ -162,10 +164,10 @@ void WorkerCursors::on_worker_down(std::uint64_t serial, std::vector<PostedMessa
   const auto& child = *supervisor_.find_serial(serial);
   if (subscription->is_told || (child.renewed && supervisor_.is_prepared(child.uid)))
     return erase(*subscription);
-  if (has_subscribed(*subscription)) end_inherited(*subscription, false);
+  if (has_subscribed(*subscription) && subscription->inherited.size() > kMostInherited)
+    end_inherited(*subscription, true);
   subscription->inherited.inherit(tree_.patterns_of(subscription->subscriber()));
   subscription->serial = 0;
-  subscription->takes_late_place = false;
   subscription->expires = ctx_.now + kKept;
 }
 
@@ -181,7 +183,7 @@ bool WorkerCursors::on_undelivered(event::Undelivered& back) {
     subscription->cursor.add_returned(std::move(back.message));
   } else if (publication != nullptr) {
     if (!mutated(Mutation::mailbox_drops_in_silence)) drop(*subscription, *publication);
-  } else if (const auto report = decode<Missed>(back.message.body)) {
+  } else if (const auto report = decode<Missed>(back.message.content())) {
     subscription->cursor.losses().add_report(*report);
     schedule_reports(*subscription);
   }
@@ -254,13 +256,11 @@ void WorkerCursors::schedule_reports(Subscription& subscription) {
 void WorkerCursors::post_reports(Subscription& subscription) {
   auto& losses = subscription.cursor.losses();
   if (subscription.wants_reports && losses.has_reports() && ctx_.now >= subscription.next_report) {
-    subscription.next_report = ctx_.now + kBetweenReports;
-    for (const auto& loss : losses.take_reports(kReportsAtOnce)) {
-      PostedMessage report;
-      report.message = Missed::ph_name;
-      report.body = encode(loss);
+    auto reports = subscription.cursor.take_reports();
+    subscription.next_report =
+        ctx_.now + (!reports.empty() && losses.has_reports() ? kBetweenBatches : kBetweenReports);
+    for (auto& report : reports)
       ctx_.emit(effect::Post{subscription.serial, std::move(report), subscription.uid});
-    }
   }
   schedule_reports(subscription);
 }

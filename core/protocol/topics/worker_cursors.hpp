@@ -57,6 +57,8 @@ class WorkerCursors {
   /// Their parts wait for the link, or the children have moved on before their places came here.
   bool has_unsent_places() const;
 
+  /// The node ends, so the operator sees what its cursors still hold.
+  void on_end();
   void purge();
   void tick();
   Time next_deadline() const;
@@ -73,11 +75,10 @@ class WorkerCursors {
     bool is_behind =
         false;  ///< it has to catch up from the cursor's orders; it holds only lossy ones meanwhile
     bool wants_reports = false;
-    bool takes_late_place = false;  ///< it has subscribed only after its start on this node
-    bool is_told = false;           ///< its place was sent, so it holds nothing new
-    NodeId to{};                    ///< its child goes on there
-    Time since{};                   ///< its child has subscribed, with this worker or an earlier one
-    Time place_due = kNever;        ///< it waits for its place until then
+    bool is_told = false;     ///< its place was sent, so it holds nothing new
+    NodeId to{};              ///< its child goes on there
+    Time since{};             ///< its child has subscribed, with this worker or an earlier one
+    Time place_due = kNever;  ///< it waits for its place until then
     Time next_report{};
     /// With a worker, the inherited patterns end then. Without one, the subscription does unless its child is
     /// here.
@@ -95,6 +96,8 @@ class WorkerCursors {
   Subscription& add(const Uid& uid);
   Subscription& add_for(const LocalChild& child);
   void erase(Subscription& subscription);
+  /// No worker will get its publications.
+  void abandon(Subscription& subscription, std::string_view name);
   void attach(Subscription& subscription, const LocalChild& child);
   bool has_subscribed(const Subscription& subscription) const;
   void end_inherited(Subscription& subscription, bool may_subscribe_later);

@@ -19,10 +19,17 @@ void WorkerCursors::hand_over(const LocalChild& child, NodeId to) {
 void WorkerCursors::on_gone(const LocalChild& child, NodeId to) {
   auto* subscription = keys_.empty() ? nullptr : find(child.uid);
   if (subscription == nullptr) return;
-  if (to && !child.only_prepared) return redirect(child.uid, to);
-  if (!child.only_prepared)
-    meter_.count(LossPlace::worker, subscription->cursor.returned(), child.spec->spec.id);
-  erase(*subscription);
+  if (child.only_prepared) return erase(*subscription);
+  to ? redirect(child.uid, to) : abandon(*subscription, child.spec->spec.id);
+}
+
+void WorkerCursors::abandon(Subscription& subscription, std::string_view name) {
+  if (!subscription.is_told) meter_.count(LossPlace::worker, subscription.cursor.count_publications(), name);
+  erase(subscription);
+}
+
+void WorkerCursors::on_end() {
+  for (const auto& uid : kept_places()) abandon(*find(uid), uid.str());
 }
 
 bool WorkerCursors::keeps_place_of(const Uid& uid) const {
@@ -63,7 +70,6 @@ void WorkerCursors::tell_departed() {
 }
 
 void WorkerCursors::tell_place(Subscription& subscription) {
-  if (has_subscribed(subscription)) end_inherited(subscription, false);
   const auto& patterns = tree_.patterns_of(subscription.subscriber());
   if (!std::exchange(subscription.is_told, true)) {
     if (subscription.is_behind && !patterns.empty()) catch_up(subscription);
@@ -73,7 +79,7 @@ void WorkerCursors::tell_place(Subscription& subscription) {
   place.uid = subscription.uid;
   place.since = subscription.since;
   place.patterns.assign(patterns.begin(), patterns.end());
-  if (subscription.inherited.has_losses()) place.unreported.push_back({.reliable = true});
+  place.unclaimed = subscription.inherited.losses();
   transfers_.send(std::move(place), subscription.to);
 }
 
@@ -90,7 +96,7 @@ void WorkerCursors::purge() {
     auto& subscription = (next++)->second;
     if (subscription.serial == 0 && ctx_.now >= subscription.expires &&
         active_child(subscription.uid) == nullptr)
-      erase(subscription);
+      abandon(subscription, subscription.uid.str());
   }
 }
 
@@ -124,10 +130,6 @@ void WorkerCursors::on(NodeId from, TopicPlace&& message) {
   const auto* child = active_child(uid);
   const bool has_cursor = known != nullptr && !known->awaits_place();
   if (has_cursor && !place) return;
-  if (has_cursor && std::exchange(known->takes_late_place, false)) {
-    for (const auto& loss : place->unreported) known->cursor.losses().add_report(loss);
-    return lose(*known, {.reliable = true});
-  }
   // Unless its worker here has handed over and is ending, the place is a repeat, or another instance's.
   if (has_cursor && child != nullptr && (!known->is_told || child->state != LocalState::stopping)) return;
   if (has_cursor) erase(*known);
@@ -137,14 +139,17 @@ void WorkerCursors::on(NodeId from, TopicPlace&& message) {
 }
 
 void WorkerCursors::adopt(Subscription& subscription, CursorPlace place) {
-  auto inherited = subscription.inherited.end(false);
   const auto own = tree_.patterns_of(subscription.subscriber());
   for (const auto& pattern : place.patterns) {
     if (own.contains(pattern) || !check_topic_pattern(pattern)) continue;
-    inherited.insert(pattern);
+    subscription.inherited.add(pattern);
     tree_.add(subscription.subscriber(), pattern);
   }
-  subscription.inherited.inherit(std::move(inherited));
+  for (const auto& loss : place.unclaimed) subscription.inherited.add_loss(loss);
+  for (const auto& pattern : own) {
+    if (subscription.inherited.contains(pattern)) continue;
+    for (const auto& loss : subscription.inherited.renew(pattern)) lose(subscription, loss);
+  }
   subscription.since = place.since;
   subscription.place_due = kNever;
   subscription.is_behind = true;

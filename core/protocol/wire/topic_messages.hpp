@@ -114,8 +114,9 @@ struct TopicPlace {
   std::vector<std::string> patterns{};
   std::vector<TopicGap> unreported{};
   std::vector<TopicGap> unrepeated{};
+  std::vector<TopicGap> unclaimed{};  ///< of patterns that its last worker has not subscribed to again
   PROCESSHUB_FIELDS(uid, had, age, earlier, owner, waiting, returned, had_lossy, patterns, unreported,
-                    unrepeated)
+                    unrepeated, unclaimed)
 };
 
 // What clients say with the admin verbs subscribe, publish and broadcast, as a msgpack array or map.

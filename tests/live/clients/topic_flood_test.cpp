@@ -61,7 +61,7 @@ class Lab {
  public:
   Lab() {
     cluster.set_flags({"--plugin", live::program_path("liblisteners.so"), "--migration", "hot_swap",
-                       "--mailbox-limit", "1000", "--link-ring-bytes", std::to_string(kBuffer)},
+                       "--mailbox_limit", "1000", "--link_ring_bytes", std::to_string(kBuffer)},
                       {});
     cluster.start(std::vector<std::string>{"a", "b", "c"});
   }

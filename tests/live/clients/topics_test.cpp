@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/live/support/own_hub.hpp"
+#include "tests/support/counter_messages.hpp"
 #include "tests/support/folders.hpp"
 
 namespace topics_test {
@@ -171,14 +172,14 @@ TEST_CASE("topics: a client's requests end while its topic handler is blocked") 
   }));
   REQUIRE(client.publish("t", Tick{1}).ok());
   REQUIRE(entered.future().wait_for(live::patience(20s)));
-  const ChildSpec spec{.id = "c", .type = "counter", .metadata = {{"large", std::string(100'000, 'x')}}};
+  const ChildSpec spec{.id = "c", .type = "counter", .metadata = {{"large", std::string(65'530, 'x')}}};
   const auto succeeds = [](const auto& future) {
     const auto answer = future.wait_for(live::patience(10s));
     return answer && answer->ok();
   };
   CHECK(succeeds(client.ensure_child(spec)));
   CHECK(succeeds(client.lookup("c")));
-  CHECK(succeeds(client.call_all<void>("c", Tick{1})));
+  CHECK(succeeds(client.call_all<counter_messages::Total>("c", counter_messages::Get{})));
   released.complete({});
 }
 

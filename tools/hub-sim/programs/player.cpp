@@ -45,6 +45,7 @@ class Player {
     }
     if (auto finding = judge(remainders)) return finding;
     const auto segments = recorder_.read([](const History& history) { return history.segments.size(); });
+    recorder_.is_audited = true;
     world_.stop_all();
     start_members(0);
     // Such a node has forgotten its vote.

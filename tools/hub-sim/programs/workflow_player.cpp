@@ -70,6 +70,8 @@ std::vector<std::string> WorkflowPlayer::output_of(int workflow, const std::stri
     recorder_.end(input, output ? Result<void>() : output.error());
     if (output) return *output;
     if (round == 8) throw Finding{"workflow_ends", workflow_id(workflow) + ": " + output.error().message};
+    if (output.error().code == ErrorCode::overloaded)  // a crowd has used up this second's activations
+      world_.run_until([] { return false; }, std::chrono::seconds(1));
     retry_lost_steps(node);
     for (int other = workflow; other < std::ssize(recorder_.workflows) && !recorder_.program.is_calm();
          ++other)

@@ -61,10 +61,8 @@ TEST_CASE(
     "worker cursor: its place has its publications and its losses, also reports that were not handled") {
   WorkerCursor source(kRoomy);
   const Missed unhandled{"u", test::publisher(), 2, true, true};
-  PostedMessage report;
-  report.message = Missed::ph_name;
-  report.body = encode(unhandled);
-  source.put_back({source.message_of(publication("t", 1, false)), report});
+  source.losses().add_report(unhandled);
+  source.put_back({source.message_of(publication("t", 1, false)), source.take_reports().at(0)});
   source.hold(publication("t", 2, false));
   source.losses().drop(*publication("t", 3, false));
   source.had() = {{{test::publisher(), false}, 3}};
@@ -77,6 +75,16 @@ TEST_CASE(
   CHECK(target.losses().take_reports() ==
         std::vector<Missed>{{"t", test::publisher(), 1, false, true}, unhandled});
   CHECK(target.message_of(publication("t", 5, false)).topic()->missed == 1);
+}
+
+TEST_CASE("worker cursor: further reports wait until the worker has handled the last ones") {
+  WorkerCursor cursor({4, 1 << 20});
+  for (const char* topic : {"a", "b", "c"}) cursor.losses().drop(*publication(topic, 1, true));
+  auto mailbox = cursor.take_reports();
+  CHECK(mailbox.size() == 2);
+  CHECK(cursor.take_reports().empty());
+  mailbox.clear();
+  CHECK(cursor.take_reports().size() == 1);
 }
 
 TEST_CASE("inherited patterns: a loss counts once the worker subscribes to its topic again") {

@@ -107,7 +107,7 @@ void Interpreter::on_answer(const SendAnswer& answer) {
 
 void Interpreter::on_missed(const Missed& loss) {
   static const Step kMissed{"missed"};
-  if (recorder_.is_closed) return;
+  if (recorder_.is_audited) return;
   const auto cursor = begin_run(kMissed, 0, false);
   const auto& segment = segment_of(*cursor);
   recorder_.write([&](History& history, Moment) { history.reports.push_back({loss, &segment}); });

@@ -70,6 +70,8 @@ class Recorder {
   Moment slack{};
   /// The program has ended: hooks run no script any more.
   std::atomic<bool> is_closed{false};
+  /// All nodes restart once more: the reports of that takeover change no state.
+  std::atomic<bool> is_audited{false};
 
   std::string type_of(int worker) const { return "w" + std::to_string(worker % workers.size()); }
   std::string id_of(int worker) const { return type_of(worker) + (is_entity(worker) ? "/1" : ""); }
