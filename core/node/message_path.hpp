@@ -38,8 +38,9 @@ struct OutgoingMessage {
   }
 };
 
-inline OutgoingMessage outgoing_call(std::string_view id, std::string_view message, Bytes&& body,
-                                     const CallOptions& options, bool named_reply) {
+[[gnu::always_inline]] inline OutgoingMessage outgoing_call(std::string_view id, std::string_view message,
+                                                            Bytes&& body, const CallOptions& options,
+                                                            bool named_reply) {
   OutgoingMessage call{id,
                        message,
                        std::move(body),

@@ -182,7 +182,7 @@ TEST_CASE(
     Bus bus;
     bus.start_on("b", "two_step");
     for (const char* node : {"c", "a"}) {
-      REQUIRE((moves ? bus.migrate("a", "w", node).ok() : bus.restart_child("a", "w").ok()));
+      REQUIRE((moves ? bus.migrate("a", "w", node).ok() : bus.restart_child("b", "w").ok()));
       bus.run_for(50ms);
       bus.publish_next(5);
       bus.run_for(50ms);

@@ -182,8 +182,10 @@ bool ZmqTransport::read_router(Turn& turn, int share) {
 /// Of the frame in `identity_` and `body_`.
 RouteTable::Route& ZmqTransport::route_of_frame() {
   const char* user_id = zap_ ? zmq_msg_gets(body_.handle(), "User-Id") : nullptr;
-  const RouteTable::Sender sender{view_of(identity_), user_id != nullptr ? user_id : "",
-                                  zmq_msg_get(body_.handle(), ZMQ_SRCFD)};
+  const std::string_view user = user_id != nullptr ? user_id : "";
+  if (auto* open = routes_.on_frame_of_open(view_of(identity_), user); open != nullptr && open->who)
+    return *open;
+  const RouteTable::Sender sender{view_of(identity_), user, zmq_msg_get(body_.handle(), ZMQ_SRCFD)};
   auto* route = routes_.on_frame(sender);
   if (route == nullptr) {
     // The events of earlier connections with this descriptor come first, so that none ends this route.

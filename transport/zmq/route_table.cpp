@@ -20,6 +20,15 @@ RouteTable::Route* RouteTable::on_frame(const Sender& sender) {
   return &route;
 }
 
+/// libzmq's own identities begin with a zero, and it uses each for one connection.
+RouteTable::Route* RouteTable::on_frame_of_open(std::string_view identity, std::string_view user_id) {
+  const auto known = identity.starts_with('\0') ? by_identity_.find(identity) : by_identity_.end();
+  if (known == by_identity_.end() || known->second->is_closed || known->second->user_id != user_id)
+    return nullptr;
+  known->second->quiet_since = ++frames_;
+  return known->second;
+}
+
 RouteTable::Route& RouteTable::add(const Sender& sender) {
   if (const auto earlier = by_identity_.extract(sender.identity)) {
     earlier.mapped()->identity.clear();  // replies must not reach its successor

@@ -38,6 +38,8 @@ class RouteTable {
 
   /// Counts a frame. Null: it is the first one of its connection.
   Route* on_frame(const Sender& sender);
+  /// The same without the descriptor, which is costly to get from libzmq. Null: ask on_frame().
+  Route* on_frame_of_open(std::string_view identity, std::string_view user_id);
   Route& add(const Sender& sender);
   /// Empty if the route is not known (any more).
   std::string_view identity_of(RouteId route) const;
