@@ -11,16 +11,30 @@ std::string_view to_string(LossPlace place) {
 
 // -- LossCounts
 
+namespace {
+
+/// Finds a key without copying the topic. Clang 14 cannot compare a tuple of a string with one of a view.
+struct LossKeyView {
+  using Key = std::tuple<NodeId, bool, std::string>;
+  LossKeyView(NodeId publisher, bool reliable, std::string_view topic) : parts(publisher, reliable, topic) {}
+  friend bool operator<(const LossKeyView& view, const Key& key) { return view.parts < decltype(parts)(key); }
+  friend bool operator<(const Key& key, const LossKeyView& view) { return decltype(parts)(key) < view.parts; }
+
+  std::tuple<NodeId, bool, std::string_view> parts;
+};
+
+}  // namespace
+
 bool LossCounts::has_room_for(const Missed& loss) const {
   return bytes_ + size_of(loss.topic) <= most_bytes_ ||
-         counts_.contains(std::tuple(loss.publisher, loss.reliable, std::string_view(loss.topic)));
+         counts_.contains(LossKeyView(loss.publisher, loss.reliable, loss.topic));
 }
 
 /// An unknown count absorbs every bound that is added to it.
 void LossCounts::add(const Missed& loss) {
   if (loss.exact && loss.count == 0) return;
   const auto topic = loss.exact && has_room_for(loss) ? std::string_view(loss.topic) : std::string_view();
-  if (const auto known = counts_.find(std::tuple(loss.publisher, loss.reliable, topic));
+  if (const auto known = counts_.find(LossKeyView(loss.publisher, loss.reliable, topic));
       known != counts_.end()) {
     known->second = known->second == 0 || loss.count == 0 ? 0 : known->second + loss.count;
     return;
@@ -49,8 +63,8 @@ std::vector<Missed> LossCounts::take(std::size_t most) {
 }
 
 std::uint64_t LossCounts::take_count(const TopicMessage& publication) {
-  const auto found = counts_.find(
-      std::tuple(publication.publisher, publication.reliable, std::string_view(publication.topic)));
+  const auto found =
+      counts_.find(LossKeyView(publication.publisher, publication.reliable, publication.topic));
   if (found == counts_.end() || publication.topic.empty()) return 0;
   bytes_ -= size_of(publication.topic);
   return counts_.extract(found).mapped();

@@ -313,7 +313,8 @@ def subscribe_at_old_nodes(cluster, old, new):
 def listen(cluster, name, programs):
     script = Path(__file__).resolve().parents[1] / 'live' / 'clients' / 'python_listener.py'
     listener = subprocess.Popen([sys.executable, '-B', script, cluster.endpoints[name],
-                                 sources_of(programs) / 'tools' / 'python'], stdout=subprocess.PIPE, text=True)
+                                 sources_of(programs) / 'tools' / 'python'],
+                                stdout=subprocess.PIPE, text=True)
     check('a client subscribes', listener.stdout.readline() == 'subscribed\n')
     return listener
 

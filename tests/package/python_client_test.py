@@ -111,7 +111,8 @@ def a_subscriber_that_was_idle_gets_what_came(endpoint):
 
 def a_slow_subscriber_is_told_what_it_has_missed(endpoint):
     reports, received = [], 0
-    with processhub.Client(endpoint) as client, mock.patch('processhub.subscriptions.MOST_QUEUED_BYTES', 1000):
+    with processhub.Client(endpoint) as client, \
+            mock.patch('processhub.subscriptions.MOST_QUEUED_BYTES', 1000):
         client.subscribe('slow', on_missed=reports.append)
         for _ in range(100):
             client.publish('slow', 'note')

@@ -40,7 +40,8 @@ class WorkerTest(unittest.TestCase):
         exact, inexact = Missed('prices.tin', A, 3, True, True), Missed()
         for missed in exact, Missed('other', A, 1, exact=True), inexact:
             node.report_missed(missed)
-        self.assertEqual((node.worker('b').seen, node.worker('p').seen, node.refusals), ([exact, inexact], [], []))
+        self.assertEqual((node.worker('b').seen, node.worker('p').seen, node.refusals),
+                         ([exact, inexact], [], []))
 
     def test_the_host_lists_the_handler_and_reads_the_array_of_a_node(self):
         board = WorkerType(Board)

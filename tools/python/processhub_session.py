@@ -141,7 +141,8 @@ class Session:
 
     def _greet(self, deadline: float) -> None:
         self._nonce = secrets.randbits(62) + 1
-        hello = [VERSION, VERSION, '', 1, [CLIENT_ID], '', 0, self._nonce, 0, 0, 0, 0, '', 0, 0, False, 0, True]
+        hello = [VERSION, VERSION, '', 1, [CLIENT_ID], '', 0, self._nonce, 0, 0, 0, 0, '', 0, 0, False,
+                 0, True]
         self._put(b'PH' + bytes([VERSION, HELLO]) + pack(hello))
         while not self._id:
             if time.monotonic() >= deadline:

@@ -225,8 +225,8 @@ class Client:
         self.request('publish', timeout, topic=topic, message=message, body=_pack_message(body), reliable=reliable)
 
     def subscribe(self, *patterns: str, timeout: float = 5.0, on_missed: OnMissed | None = None) -> None:
-        """`*` is one token, `>` at the end one or more. What is published from now on comes out of next_message().
-        That also calls `on_missed` with a Missed for the publications of these patterns that are lost."""
+        """`*` is one token, `>` at the end one or more. What is published from now on comes out of
+        next_message(). That also calls `on_missed` with a Missed for what these patterns have lost."""
         if on_missed is not None and (not callable(on_missed) or inspect.iscoroutinefunction(on_missed)):
             raise Error('invalid', 'on_missed must be a function, and not `async def`')
         functions = {} if on_missed is None else dict.fromkeys(patterns, on_missed)

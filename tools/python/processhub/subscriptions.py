@@ -19,8 +19,8 @@ Node = tuple[str, int]
 Key = tuple[Node | None, bool, str]  # publisher, reliable, topic
 OnMissed = Callable[[Missed], object]
 
-# What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node; `missed`: how many under
-# this topic were lost right before.
+# What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node;
+# `missed`: how many under this topic were lost right before.
 TopicMessage = collections.namedtuple('TopicMessage', 'topic message body publisher number missed reliable')
 
 
@@ -80,7 +80,8 @@ class Subscriptions:
         self._orders: dict[tuple[Node, bool], int] = {}
         self._numbers: dict[Key, tuple[int, float, int]] = {}  # the last one, its time, and reported since
         self._node_reports_losses = False
-        self._queue: collections.deque[tuple[bytes, int] | None] = collections.deque()  # None: reports are due
+        # None in the queue: reports are due.
+        self._queue: collections.deque[tuple[bytes, int] | None] = collections.deque()
         self._bytes = 0
         self._unreported, self._unrepeated = LossCounts(), LossCounts()
         self._due_reports: collections.deque[tuple[OnMissed, Missed]] = collections.deque()

@@ -1,4 +1,4 @@
-"""Topic patterns, and the report of lost publications. `*` is one token, and `>` at the end is one or more."""
+"""Topic patterns, and reports of lost publications. `*` is one token, and `>` at the end is one or more."""
 
 import dataclasses
 import re

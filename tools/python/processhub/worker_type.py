@@ -47,7 +47,8 @@ class Handler:
         self.function = getattr(cls, attribute)
         self.is_coroutine = _is_coroutine(self.function)
         self.bind: Callable[[bytes], dict[str, Any]] = _fields_of(readers, self.function, where).bind_encoded
-        if options.name in (None, MISSED) and (parameter := _parameter_for_missed(self.function)):
+        if options.name in (None, MISSED) and (found := _parameter_for_missed(self.function)):
+            parameter: str = found
             self.name, fields = MISSED, Fields(readers, *fields_of(MissedFields))
             self.bind = lambda body: {parameter: MissedFields(**fields.bind_encoded(body)).missed()}
         if self.reads and self.is_coroutine:
