@@ -37,8 +37,8 @@ class CatchUp {
     NodeId publisher{};
     const TopicLog& log;
     std::uint64_t head = 0;  ///< the order of the newest that has come
-    Time last_came{};
-    Time complete_since{};  ///< what the log lacks at its beginning came before this time
+    Time last_came{};        ///< what was before this node's time counts as having come at its start
+    Time complete_since{};   ///< what the log lacks at its beginning came before this time
   };
   /// Looks at the next publications of the source, and takes their number from `budget`. If some of that is
   /// left, send(item) or send(gap) has been called for all that are owed.

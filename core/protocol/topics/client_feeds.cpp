@@ -32,6 +32,8 @@ Result<void> ClientFeeds::subscribe(std::uint64_t client, const AdminRequest& re
   if (!args->change) tree_.remove_all(subscriber);
   for (const auto& pattern : args->gone) tree_.remove(subscriber, pattern);
   for (const auto& pattern : args->patterns) tree_.add(subscriber, pattern);
+  if (resumes && Duration(std::ranges::max(args->ages)) > links_.greeted(client) - ctx_.began)
+    older_than_node_.insert(client);
   if (const auto behind = catch_ups_.find(client); behind != catch_ups_.end())
     behind->second.want(tree_.patterns_of(subscriber), ctx_.now);
   else if (resumes)
@@ -52,6 +54,7 @@ void ClientFeeds::on_gone(std::uint64_t client) {
   feeds_.erase(client);
   catch_ups_.erase(client);
   busy_.erase(client);
+  older_than_node_.erase(client);
 }
 
 // -- into the outbox. A client that catches up finds the reliable publications and gaps in the history.
@@ -61,6 +64,8 @@ void ClientFeeds::offer(std::uint64_t client, const TopicLog::Item& publication)
 }
 
 void ClientFeeds::offer(std::uint64_t client, TopicGap gap) {
+  if (gap.counts.empty() && older_than_node_.contains(client))  // the gap is from before this node's time
+    gap = TopicGap::inexact(gap.publisher, true, 0, gap.upto);
   if (!gap.reliable || gap.upto == 0 || !catch_ups_.contains(client)) push(client, std::move(gap));
 }
 
@@ -94,7 +99,7 @@ void ClientFeeds::tick() {
   auto budget = kCatchUpSlice;
   receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
     const auto& log = history_.log_of(publisher);
-    const auto last_came = publisher == ctx_.self() ? ctx_.now : at.last_came;
+    const auto last_came = publisher == ctx_.self() ? ctx_.now : std::max(at.last_came, ctx_.began);
     first->second.read({publisher, log, at.reliable, last_came, std::max(log.evicted_until(), ctx_.began)},
                        budget, pass_on);
   });

@@ -54,7 +54,8 @@ class ClientFeeds {
   // By client.
   std::map<std::uint64_t, Feed> feeds_{};
   std::map<std::uint64_t, CatchUp> catch_ups_{};
-  std::set<std::uint64_t> busy_{};  ///< with something to send
+  std::set<std::uint64_t> busy_{};             ///< with something to send
+  std::set<std::uint64_t> older_than_node_{};  ///< they had subscribed elsewhere before this node started
   Bytes scratch_{};
 };
 

@@ -203,7 +203,9 @@ void WorkerCursors::offer(std::uint64_t key, const TopicLog::Item& publication) 
 void WorkerCursors::offer(std::uint64_t key, const TopicGap& gap) {
   auto& subscription = subscriptions_.at(key);
   if (subscription.is_told || (subscription.is_behind && gap.upto != 0)) return;
-  for (const auto& loss : gap.losses_after(subscription.cursor.had(gap.publisher, gap.reliable))) {
+  const bool was_owed = gap.counts.empty() && subscription.since < ctx_.began;  // before this node's time
+  const auto own = was_owed ? TopicGap::inexact(gap.publisher, true, 0, gap.upto) : gap;
+  for (const auto& loss : own.losses_after(subscription.cursor.had(gap.publisher, gap.reliable))) {
     if (subscription.is_live && loss.exact && !is_subscribed(subscription, loss.topic))
       subscription.inherited.add_loss(loss);
     else

@@ -301,12 +301,14 @@ std::ptrdiff_t moves_between(const Evidence& e, int worker, Moment since, Moment
     return one.worker == worker && one.stop_reason == StopReason::move && one.ended + margin > since &&
            one.began < until && one.stopped < until + margin;
   });
-  if (!e.recorder.workers[worker]->has("entity") || std::ranges::any_of(e.history.objects, is_active))
-    return moves;
+  if (!e.recorder.workers[worker]->has("entity")) return moves;
+  const auto active = std::ranges::find_if(e.history.objects, is_active);
+  const bool was_active = active != e.history.objects.end();
   const auto is_recent = [&](const Action* one) {
-    return one->issued + margin > since && one->issued < until;
+    return (was_active ? one->issued > active->ended : one->issued + margin > since) && one->issued < until;
   };
-  return std::max(moves, std::ranges::count_if(e.actions("join leave drain undrain"), is_recent));
+  const auto changes = std::ranges::count_if(e.actions("join leave drain undrain"), is_recent);
+  return std::max(moves, changes + (was_active && active->stop_reason == StopReason::move ? 1 : 0));
 }
 
 /// Messages, Order; Topics; Sending. The sender of a sent message is a durable worker, wherever it runs.

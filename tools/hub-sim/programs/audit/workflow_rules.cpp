@@ -154,13 +154,13 @@ void cancel_counts_once(const FlowEvidence& e, const Replay& first) {
 }
 
 /// "A delayed input joins the inbox when it is due, or later while the store or the workflow's node is
-/// unavailable".
+/// unavailable, or just after a node has left".
 bool may_hold_up_delayed_input(const FlowEvidence& e, Moment until) {
   const auto& root = e.recorder.program.root;
   const auto is_of_store = [](const auto& fault) { return fault.first.starts_with("store_"); };
   return std::ranges::any_of(root.part("faults").options, is_of_store) ||
          std::ranges::any_of(e.history.actions, [&](const Action& one) {
-           return one.step->is("crash vanish pause isolate cut_store full_stop") && one.issued < until;
+           return one.step->is("crash vanish pause isolate cut_store full_stop leave") && one.issued < until;
          });
 }
 
@@ -168,6 +168,10 @@ bool may_hold_up_delayed_input(const FlowEvidence& e, Moment until) {
 void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations) {
   if (e.workflow > 0 && !e.recorder.workflows[e.workflow]->has("keep")) return;  // a step may have called it
   auto inputs = e.actions("begin");
+  // An input that may come at any later time is used only if no other one fits.
+  std::stable_partition(inputs.begin(), inputs.end(), [&](const Action* begin) {
+    return begin->has_succeeded() && (delay_of(*begin) == 0ms || !may_hold_up_delayed_input(e, kNotYet));
+  });
   Moment free_from{};
   for (const auto& one : incarnations) {
     const auto input = std::ranges::find_if(inputs, [&](const Action* begin) {
@@ -188,10 +192,15 @@ void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations)
 void input_starts(const FlowEvidence& e) {
   require(!e.outcome.has_dead_input, "input_starts", "an input of ", e.name(), " is a dead letter");
   const auto inputs = e.actions("begin");
-  // The player calls only when all sent inputs have been handled.
+  // The player calls only when all sent inputs that are due have been handled.
   const auto* final_call = *std::ranges::find_if(inputs, [](auto* one) { return one->step->has("final"); });
   for (const auto* input : inputs) {
-    const auto handled = input->step->has("sent") ? final_call->issued : input->ended;
+    const bool is_still_delayed =
+        delay_of(*input) > 0ms && (input->ended + delay_of(*input) + kStoreRequests > final_call->issued ||
+                                   may_hold_up_delayed_input(e, final_call->issued));
+    const auto handled = !input->step->has("sent") ? input->ended
+                         : is_still_delayed        ? kNotYet
+                                                   : final_call->issued;
     const auto is_met = [&](const Replay& first) {
       return first.began < handled &&
              input->issued + delay_of(*input) < e.last_end(first) + e.keep + 1ms + e.recorder.slack;
