@@ -121,6 +121,8 @@ void WorkflowPlayer::finish(const std::string& node) {
     await_messages(node);
   }
   for (int workflow = 0; workflow < std::ssize(outputs); ++workflow) {
+    if (recorder_.program.root.part("faults").has("activation_rate"))  // for the ledger's activation
+      world_.run_until([] { return false; }, std::chrono::seconds(1));
     const auto ledger = world_.ask<Incarnations>(node, ledger_id(workflow), ReadLedger());
     if (!ledger) throw Finding{"workflow_ends", ledger_id(workflow) + ": " + ledger.error().message};
     Outcome outcome{*ledger};
