@@ -62,5 +62,7 @@ class ShortText : public std::string_view {
 
 }  // namespace processhub
 
+/// @cond
 template <>
 struct std::hash<processhub::ShortText> : std::hash<std::string_view> {};
+/// @endcond
