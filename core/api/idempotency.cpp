@@ -66,7 +66,8 @@ Result<void> check_idempotency_key(std::string_view key) {
 }
 
 bool is_well_formed(const KeyName* key, MessageKind kind) {
-  return key != nullptr && kind <= MessageKind::send && storable_text(key->caller) == key->caller;
+  return key != nullptr && (kind <= MessageKind::send || kind == MessageKind::publish) &&
+         storable_text(key->caller) == key->caller;
 }
 
 std::uint64_t request_hash(std::string_view message, std::string_view body) {

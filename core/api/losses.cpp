@@ -5,7 +5,8 @@
 namespace processhub {
 
 std::string_view to_string(LossPlace place) {
-  constexpr std::array<std::string_view, kLossPlaces> kNames{"link", "worker", "program", "client", "stream"};
+  constexpr std::array<std::string_view, kLossPlaces> kNames{"link",   "worker", "program",
+                                                             "client", "stream", "store"};
   return kNames.at(static_cast<std::size_t>(place));
 }
 

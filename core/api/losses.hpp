@@ -16,8 +16,8 @@
 namespace processhub {
 
 /// Where a publication was lost.
-enum class LossPlace : std::uint8_t { link, worker, program, client, stream };
-inline constexpr std::size_t kLossPlaces = 5;
+enum class LossPlace : std::uint8_t { link, worker, program, client, stream, store };
+inline constexpr std::size_t kLossPlaces = 6;
 std::string_view to_string(LossPlace place);
 
 inline Missed loss_of(const TopicMessage& publication) {

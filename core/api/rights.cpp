@@ -95,6 +95,35 @@ Result<Rights> with_user(Rights rights, std::string_view user) {
   return rights;
 }
 
+void add_missing(std::vector<std::string>& to, const std::vector<std::string>& entries) {
+  for (const auto& entry : entries)
+    if (std::ranges::count(to, entry) == 0) to.push_back(entry);
+}
+
+Result<Rights> with_key_and_name(const Rights& rights, std::string_view user) {
+  auto out = with_user(rights, escape_key(user));
+  // The name itself counts too, unless it is the key of a user.
+  if (escape_key(unescape_key(user)) == user) return out;
+  auto plain = with_user(rights, user);
+  // Nor does it count in topics if it is the topic part of a user.
+  if (plain && escape_topic_part(unescape_topic_part(user)) == user) {
+    if (!out) return out;
+    plain->topics = out->topics;
+  }
+  if (!out || !plain) return out ? out : plain;
+  for (const auto list : {&Rights::ids, &Rights::whole_ids, &Rights::topics})
+    add_missing(*out.*list, *plain.*list);
+  return out;
+}
+
+/// The patterns with the name as one token. An error: they would reach the topics of other users.
+Result<std::vector<std::string>> with_topic_part(const std::vector<std::string>& patterns,
+                                                 std::string_view user) {
+  auto replaced = with_user({.topics = patterns}, escape_topic_part(user));
+  if (!replaced) return replaced.error();
+  return std::move(replaced->topics);
+}
+
 std::string credential_of(const Principal& who) {
   return "the " + std::string(to_string(who.credential)) + " '" + who.key + "'";
 }
@@ -129,15 +158,12 @@ bool Rights::may_send(std::string_view message) const {
 }
 
 Result<Rights> Rights::for_user(std::string_view user) const {
-  const auto key = escape_key(user);
-  auto out = with_user(*this, key);
-  // The name itself counts too, unless it is the key of a user.
-  if (escape_key(unescape_key(user)) == user) return out;
-  const auto plain = with_user(*this, user);
-  if (!out || !plain) return out ? out : plain;
-  for (const auto list : {&Rights::ids, &Rights::whole_ids, &Rights::topics})
-    for (const auto& entry : *plain.*list)
-      if (std::ranges::count(*out.*list, entry) == 0) (*out.*list).push_back(entry);
+  auto out = with_key_and_name(*this, user);
+  if (!out) return out;
+  if (const auto escaped = with_topic_part(topics, user)) add_missing(out->topics, *escaped);
+  auto own = with_topic_part(publishes, user);
+  if (!own) return own.error();
+  out->publishes = std::move(*own);
   return out;
 }
 
@@ -198,6 +224,19 @@ std::optional<Error> topic_refusal(const Principal& who, Right needed, std::stri
   return Error{ErrorCode::refused, credential_of(who) + " reaches the topics " +
                                        listed(allowed, std::identity()) + " only, not '" +
                                        shortened(pattern) + "'"};
+}
+
+std::optional<Error> publish_refusal(const Principal& who, std::string_view topic) {
+  if (who.credential != CallerInfo::Kind::token) return topic_refusal(who, Right::call, "publish", topic);
+  const auto& allowed = who.rights.publishes;
+  if (std::ranges::any_of(allowed, [&](const auto& one) { return covers_pattern(one, topic); }))
+    return std::nullopt;
+  if (allowed.empty())
+    return Error{ErrorCode::refused,
+                 credential_of(who) + " may not publish: that needs a line such as publish = orders.>"};
+  return Error{ErrorCode::refused, credential_of(who) + " may publish on " +
+                                       listed(allowed, std::identity()) + " only, not '" + shortened(topic) +
+                                       "'"};
 }
 
 }  // namespace processhub

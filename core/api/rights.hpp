@@ -41,6 +41,7 @@ struct Rights {
   std::vector<std::string> whole_ids{};  ///< without these and `ids`, it reaches every child
   std::vector<std::string> messages{};   ///< empty: all
   std::vector<std::string> topics{};     ///< patterns; empty: all topics if it reaches every child, else none
+  std::vector<std::string> publishes{};  ///< patterns; a token publishes only on these, whatever its rights
 
   bool has(Right right) const;
   bool only_subscribes() const { return listed == std::vector{Right::subscribe}; }
@@ -48,7 +49,8 @@ struct Rights {
   bool reaches(std::string_view id) const;
   bool may_send(std::string_view message) const;
   /// Replaces each kUserPlaceholder with escape_key() of the name, and with the name itself. A form that
-  /// would reach what belongs to other users is left out; if both would, the name is refused.
+  /// would reach what belongs to other users is left out; if both would, the name is refused. In topics it
+  /// also stands for escape_topic_part() of the name, and in `publishes` for nothing else.
   Result<Rights> for_user(std::string_view user) const;
   friend bool operator==(const Rights&, const Rights&) = default;
 };
@@ -87,5 +89,7 @@ std::optional<Error> message_refusal(const Principal& who, std::string_view mess
 /// Why it may not publish or subscribe. It must be allowed every topic that the pattern matches.
 std::optional<Error> topic_refusal(const Principal& who, Right needed, std::string_view what,
                                    std::string_view pattern);
+/// Why it may not publish on this topic.
+std::optional<Error> publish_refusal(const Principal& who, std::string_view topic);
 
 }  // namespace processhub

@@ -12,6 +12,12 @@ struct SentName {
   std::string message{};
   PROCESSHUB_FIELDS(message)
 };
+/// The same for PublishArgs.
+struct PublishedName {
+  std::string topic{};
+  std::string message{};
+  PROCESSHUB_FIELDS(topic, message)
+};
 }  // namespace
 
 static_assert(std::ranges::all_of(kSystemMessages,
@@ -28,6 +34,11 @@ std::optional<Error> authorize(const Principal& who, MessageVerb verb, std::stri
     if (!system.right || verb != MessageVerb::call) return reserved_message(message);
     // A query is restricted to the ids that its caller reaches.
     if (system.kind == MessageKind::find) return refusal(who, *system.right, system.action);
+    if (system.kind == MessageKind::publish) {
+      const auto published = decode<PublishedName>(body);
+      if (!published) return Error{ErrorCode::invalid, "publish: the request is malformed"};
+      return authorize(who, MessageVerb::publish, published->topic, published->message);
+    }
     if (system.kind != MessageKind::send) return refusal(who, *system.right, system.action, ids);
     const auto sent = decode<SentName>(body);
     if (!sent) return Error{ErrorCode::invalid, "send: the request is malformed"};
@@ -39,8 +50,8 @@ std::optional<Error> authorize(const Principal& who, MessageVerb verb, std::stri
     return refusal(who, Right::operate, message, ids);
   constexpr std::array kVerbs{"call", "cast", "send", "broadcast", "publish"};
   const auto* action = kVerbs.at(static_cast<std::size_t>(verb));
-  const auto no = verb == MessageVerb::publish ? topic_refusal(who, Right::call, action, to)
-                                               : refusal(who, Right::call, action, ids);
+  const auto no =
+      verb == MessageVerb::publish ? publish_refusal(who, to) : refusal(who, Right::call, action, ids);
   return no ? no : message_refusal(who, message);
 }
 

@@ -22,6 +22,7 @@ enum class MessageKind : std::uint8_t {
   replay,        ///< reads earlier publications, with a ReplayRequest
   keyed,         ///< the envelope of an idempotency key, until it is opened
   missed,        ///< a Missed
+  publish,       ///< a node stores the durable copies of its PublishArgs, and then publishes it
 };
 
 struct SystemMessage {
@@ -47,6 +48,7 @@ inline constexpr auto kSystemMessages = std::to_array<SystemMessage>({
     {.kind = MessageKind::replay, .name = "ph.replay", .is_for_core = true},
     {.kind = MessageKind::keyed, .name = "ph.keyed", .is_for_core = true},
     {MessageKind::missed, "ph.missed"},
+    {MessageKind::publish, "ph.publish", Right::call, "publish", true},
 });
 
 constexpr const SystemMessage& traits_of(MessageKind kind) {
@@ -64,6 +66,7 @@ constexpr MessageKind kind_of_message(std::string_view name) {
 
 // For senders.
 inline constexpr auto kSendMessage = traits_of(MessageKind::send).name;
+inline constexpr auto kPublishMessage = traits_of(MessageKind::publish).name;
 inline constexpr auto kFindMessage = traits_of(MessageKind::find).name;
 inline constexpr auto kStopEntity = traits_of(MessageKind::stop).name;
 inline constexpr auto kRebuildView = traits_of(MessageKind::rebuild_view).name;
@@ -81,7 +84,7 @@ inline constexpr std::string_view kRetryWorkflow = "retry_workflow";
 enum class MessageVerb : std::uint8_t { call, cast, send, broadcast, publish };
 
 /// The check of rights for each message of a client, at every entry point. Nothing: it is allowed. `to`: an
-/// id, tag or topic. Only the body of kSendMessage is read.
+/// id, tag or topic. Only the bodies of kSendMessage and kPublishMessage are read.
 std::optional<Error> authorize(const Principal& who, MessageVerb verb, std::string_view to,
                                std::string_view message, std::string_view body = {});
 /// The usual case of authorize(), for the data path: a user's message to one id.

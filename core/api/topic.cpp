@@ -1,6 +1,7 @@
 #include "processhub/topic.hpp"
 
 #include "core/base/text/strings.hpp"
+#include "processhub/entity.hpp"
 
 namespace processhub {
 
@@ -34,6 +35,14 @@ Result<void> check(std::string_view name, bool wildcards) {
 }
 
 }  // namespace
+
+std::string escape_topic_part(std::string_view text) {
+  std::string part;
+  for (const char c : escape_key(text)) c == '.' ? part += "%2E" : part += c;
+  return part;
+}
+
+std::string unescape_topic_part(std::string_view part) { return unescape_key(part); }
 
 Result<void> check_topic(std::string_view topic) { return check(topic, false); }
 

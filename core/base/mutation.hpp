@@ -86,12 +86,15 @@ enum class Mutation : std::uint8_t {
   drops_untaken_signals,    ///< the end of a workflow erases the signals that no step has taken
   index_keeps_cancel,       ///< reading the index of first_of does not use up a cancel
   erases_before_repeats,    ///< a workflow is erased although repeats of its input wait
-  registry_file_ends_children,  ///< an old child from a registry file displaces the running one
-  keeps_stopped_rival,          ///< a node that has missed a stop removes the next child with that id
-  inbox_waits_for_no_room,      ///< a doorbell evicts an entity, and leaves the room to the next call
-  mailbox_drops_in_silence,     ///< a subscriber is not notified of what its full mailbox has dropped
-  restart_drops_waiting,        ///< the publications in a mailbox end with its worker
-  joiner_owes_nothing,          ///< a node gets no publications from before it met their publisher
+  registry_file_ends_children,    ///< an old child from a registry file displaces the running one
+  keeps_stopped_rival,            ///< a node that has missed a stop removes the next child with that id
+  inbox_waits_for_no_room,        ///< a doorbell evicts an entity, and leaves the room to the next call
+  mailbox_drops_in_silence,       ///< a subscriber is not notified of what its full mailbox has dropped
+  restart_drops_waiting,          ///< the publications in a mailbox end with its worker
+  joiner_owes_nothing,            ///< a node gets no publications from before it met their publisher
+  confirms_without_subscription,  ///< a node confirms although it lacks a durable subscription of a member
+  copies_share_a_number,          ///< the store takes the second copy of a confirmed publication for a retry
+  copy_misses_save,               ///< a durable worker's copies for subscriptions are not part of its save
 };
 
 #ifdef PROCESSHUB_MUTATIONS

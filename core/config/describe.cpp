@@ -69,6 +69,19 @@ std::string describe_entity(const EntityChoice& entity, const std::string& prefi
   return out + "\n";
 }
 
+/// The entries of a section follow each other, and differ only in their message.
+std::string describe_subscriptions(const std::vector<DurableSubscription>& all, const std::string& prefix) {
+  std::string out;
+  for (auto one = all.begin(); one != all.end();) {
+    const auto& section = *one;
+    Values messages;
+    for (; one != all.end() && one->name == section.name; ++one) messages.push_back(one->message);
+    out += "[" + prefix + "subscription." + section.name + "]\n" + lines_of("topic", {section.topic}) +
+           lines_of("message", messages) + lines_of("to", {section.to}) + "\n";
+  }
+  return out;
+}
+
 std::string describe_hook(const HookChoice& hook, const std::string& prefix) {
   return "[" + prefix + "hook." + hook.id + "]\n" + lines_of(config::kHookFunction, {hook.function}) +
          lines_of(config::kHookEvent, hook.events) +
@@ -86,6 +99,7 @@ std::string describe_hub(const HubConfig& hub, bool one_of_several) {
   out += describe_strategies(hub, prefix);
   for (const auto& child : hub.static_children) out += describe_child(child, prefix);
   for (const auto& entity : hub.entities) out += describe_entity(entity, prefix);
+  out += describe_subscriptions(hub.subscriptions, prefix);
   for (const auto& hook : hub.hooks) out += describe_hook(hook, prefix);
   return out;
 }
@@ -136,6 +150,14 @@ std::string describe_entity_section() {
   return out;
 }
 
+std::string describe_subscription_section() {
+  return "# [subscription.NAME]  sends each matching publication to a durable entity or child\n" +
+         described("pattern, in which one token may be {key}; as the last token it takes the rest; required",
+                   "text", lines_of("topic", {})) +
+         described("message that is sent; required", "name, repeatable", lines_of("message", {})) +
+         described("id of the receiver, such as stock/{key}; required", "text", lines_of("to", {}));
+}
+
 std::string describe_hook_section() {
   return "# [hook.ID]  calls a function of a plugin for events\n" +
          described("name of the function, as registered by a plugin; required", "text",
@@ -182,7 +204,8 @@ std::string NodeConfig::describe_options() {
          "# Options of the chosen strategy, also --distribution.key=value and so on.\n\n" +
          "# [plugin.NAME]\n"
          "# Options of the plugin libNAME.so, also --plugin.NAME.key=value.\n\n" +
-         describe_child_section() + describe_entity_section() + describe_hook_section();
+         describe_child_section() + describe_entity_section() + describe_subscription_section() +
+         describe_hook_section();
 }
 
 std::string config::describe(const NodeConfig& node) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/subscriptions.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/forms/written_value.hpp"
@@ -41,6 +42,8 @@ Error located(const NodeDraft& node, const HubDraft& hub, const Problem& problem
     where = from(hub.child_where, problem.index);
   } else if (problem.option == "hook" && !hub.hook_where.empty()) {
     where = from(hub.hook_where, problem.index);
+  } else if (problem.option == "subscription" && !hub.subscription_where.empty()) {
+    where = from(hub.subscription_where, problem.index);
   } else if (known != hub.where.end()) {
     where = from(known->second, problem.index);
   } else {
@@ -192,6 +195,8 @@ Places::Places(const NodeDraft& node) {
       places["hook '" + hub.config.hooks[i].id + "'"] = line_of(hub.hook_where[i]);
     for (std::size_t i = 0; i < hub.entity_where.size(); ++i)
       places["entity '" + hub.config.entities[i].type + "'"] = line_of(hub.entity_where[i]);
+    for (std::size_t i = 0; i < hub.subscription_where.size(); ++i)
+      places[describe_subscription(hub.config.subscriptions[i])] = line_of(hub.subscription_where[i]);
     for (std::size_t i = 0; i < hub.child_where.size(); ++i)
       places["child '" + hub.config.static_children[i].id + "'"] = line_of(hub.child_where[i]);
   }

@@ -21,6 +21,7 @@ struct HubDraft {
   std::vector<std::string> child_where{};                                ///< beside config.static_children
   std::vector<std::string> hook_where{};                                 ///< beside config.hooks
   std::vector<std::string> entity_where{};                               ///< beside config.entities
+  std::vector<std::string> subscription_where{};                         ///< beside config.subscriptions
 };
 
 struct NodeDraft {
@@ -62,8 +63,8 @@ PROCESSHUB_API Result<NodeConfig> finish(NodeDraft node);
 
 /// What is wrong with a hub's options.
 struct Problem {
-  std::string option{};   ///< "child" for a static child, "hook" for a hook
-  std::size_t index = 0;  ///< of the value in a list, of the child or hook
+  std::string option{};   ///< or the kind of a section: "child", "hook", "subscription"
+  std::size_t index = 0;  ///< of the value in a list, or of the section
   std::string text{};     ///< what was expected
 };
 std::optional<Problem> find_problem(const HubConfig& config);

@@ -14,11 +14,23 @@
 #include "core/config/hook_options.hpp"
 #include "core/config/option_table.hpp"
 #include "core/config/plugin_options.hpp"
+#include "core/config/subscription_options.hpp"
 
 namespace processhub::config {
 namespace {
 
-enum class Part : std::uint8_t { top, hub_id, hub, strategy, child, children, hook, entity, plugin };
+enum class Part : std::uint8_t {
+  top,
+  hub_id,
+  hub,
+  strategy,
+  child,
+  children,
+  hook,
+  entity,
+  subscription,
+  plugin
+};
 
 /// What a section's name means.
 struct Place {
@@ -38,7 +50,8 @@ Error unknown_section(const std::string& where) {
   return {ErrorCode::invalid,
           where +
               ": unknown section; expected hub, hub.ID, plugin.NAME, or child.ID, children.PREFIX, hook.ID, "
-              "entity.TYPE, distribution, redundancy, migration, synchronization, partition_tolerance, each "
+              "entity.TYPE, subscription.NAME, distribution, redundancy, migration, synchronization, "
+              "partition_tolerance, each "
               "optionally prefixed with hub.ID."};
 }
 
@@ -57,6 +70,10 @@ Result<Place> inner_place(const std::string& where, const std::string& hub, cons
   if (kind == "entity") {
     if (rest.empty()) return {ErrorCode::invalid, where + ": expected a worker type after 'entity.'"};
     return Place{Part::entity, hub, rest};
+  }
+  if (kind == "subscription") {
+    if (rest.empty()) return {ErrorCode::invalid, where + ": expected a name after 'subscription.'"};
+    return Place{Part::subscription, hub, rest};
   }
   return unknown_section(where);
 }
@@ -205,6 +222,8 @@ class FileReader {
         return read_hook(section, place);
       case Part::entity:
         return read_entity(section, place);
+      case Part::subscription:
+        return read_subscription(section, place);
       case Part::plugin:
         return read_plugin(section, place);
     }
@@ -309,6 +328,18 @@ class FileReader {
     if (!entity) return entity.error();
     hub_of(place).config.entities.push_back(std::move(*entity));
     hub_of(place).entity_where.push_back(file_.where(section));
+    return {};
+  }
+
+  Result<void> read_subscription(const IniSection& section, const Place& place) {
+    const auto settings = parse(section, place, subscription_keys());
+    if (!settings) return settings.error();
+    auto subscriptions = make_subscriptions(place.name, *settings);
+    if (!subscriptions) return subscriptions.error();
+    for (auto& subscription : *subscriptions) {
+      hub_of(place).config.subscriptions.push_back(std::move(subscription));
+      hub_of(place).subscription_where.push_back(file_.where(section));
+    }
     return {};
   }
 

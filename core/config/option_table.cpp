@@ -181,6 +181,8 @@ const std::array kHubOptions{
            "file of the gateway's bearer tokens; without it the gateway listens on loopback only"},
     Option{"gateway_origin", &H::gateway_origins, Unit::text,
            "origin of web pages that may call the gateway, such as https://shop.example"},
+    Option{"gateway_publish", &H::gateway_publish, Unit::text,
+           "pattern of the topics on which a gateway without tokens may publish, such as orders.>"},
     Option{"gateway_certificate", &H::gateway_certificate, Unit::file,
            "PEM certificate with which the gateway serves HTTPS"},
     Option{"gateway_key", &H::gateway_key, Unit::file, "PEM private key of gateway_certificate"},

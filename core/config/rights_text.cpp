@@ -52,6 +52,13 @@ Result<void> add_topic(Rights& to, const std::string& word) {
   return {};
 }
 
+Result<void> add_publish(Rights& to, const std::string& word) {
+  if (const auto good = check_topic_pattern(word); !good)
+    return {ErrorCode::invalid, "`publish`: " + good.error().message};
+  to.publishes.push_back(word);
+  return {};
+}
+
 Result<void> check_placeholder(const std::string& line, std::string_view word, bool has_user) {
   const auto at = word.find(kUserPlaceholder);
   const auto refuse = [&](const char* why) { return Error{ErrorCode::invalid, "`" + line + "`: " + why}; };
@@ -76,7 +83,7 @@ Result<void> read_line(Rights& to, const std::string& line, const std::string& t
     if (auto added = add(to, word); !added) return added;
     if (auto good = check_placeholder(line, word, has_user); !good) return good;
   }
-  if (line == "rights" || !to.has(Right::node)) return {};
+  if (line == "rights" || line == "publish" || !to.has(Right::node)) return {};
   return {ErrorCode::invalid,
           "`" + line + "` needs `rights` without `node`, because a node reaches every child"};
 }
@@ -88,7 +95,8 @@ Result<Rights> read_rights(const WrittenRights& written) {
   for (const auto& [line, text, add] :
        {std::tuple("rights", &written.rights, &add_right), std::tuple("ids", &written.ids, &add_id),
         std::tuple("messages", &written.messages, &add_message),
-        std::tuple("topics", &written.topics, &add_topic)})
+        std::tuple("topics", &written.topics, &add_topic),
+        std::tuple("publish", &written.publish, &add_publish)})
     if (const auto read = read_line(out, line, *text, add, written.has_user); !read)
       return Error::of(line, read.error().message);
   return out;

@@ -15,6 +15,7 @@ struct WrittenRights {
   std::string messages{};  ///< "add, get"
   std::string topics{};    ///< "news.>, cart.{user}"
   bool has_user = false;   ///< it may use {user}
+  std::string publish{};   ///< "orders.>"; only of a token
 };
 
 /// The `reason` of an error is the name of the line.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/api/host_counts.hpp"
+#include "core/api/subscriptions.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/draft.hpp"
 #include "core/config/forms/values.hpp"
@@ -123,6 +124,12 @@ Found gateway(const HubConfig& c) {
     if (const auto& origin = c.gateway_origins[i]; !is_origin(lower(origin)))
       return problem("gateway_origin", expected("http://HOST[:PORT] or https://HOST[:PORT]", origin).message,
                      i);
+  for (std::size_t i = 0; i < c.gateway_publish.size(); ++i)
+    if (const auto good = check_topic_pattern(c.gateway_publish[i]); !good)
+      return problem("gateway_publish", good.error().message, i);
+  if (!c.gateway_publish.empty() && !c.gateway_tokens.empty())
+    return problem("gateway_publish",
+                   "is only for a gateway without tokens; give each token a line `publish` instead");
   if (c.gateway_certificate.empty() != c.gateway_key.empty())
     return c.gateway_key.empty() ? problem("gateway_certificate", "needs gateway_key")
                                  : problem("gateway_key", "needs gateway_certificate");
@@ -223,6 +230,16 @@ Found hooks(const HubConfig& c) {
   return {};
 }
 
+Found subscriptions(const HubConfig& c) {
+  for (std::size_t i = 0; i < c.subscriptions.size(); ++i) {
+    if (auto text = subscription_problem(c.subscriptions[i]); !text.empty())
+      return problem("subscription", text, i);
+    if (c.store.empty())
+      return problem("subscription", "it needs a store, and this node has none (option store)", i);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string name_problem(std::string_view name) {
@@ -238,7 +255,7 @@ std::string name_problem(std::string_view name) {
 
 std::optional<Problem> find_problem(const HubConfig& config) {
   for (const auto& check : {each_option, names, addresses, wildcards, keys, exposure, times, threads,
-                            children, hooks, gateway, tracing, host_memory, host_counts}) {
+                            children, hooks, gateway, tracing, host_memory, host_counts, subscriptions}) {
     if (auto found = check(config)) return found;
   }
   return std::nullopt;

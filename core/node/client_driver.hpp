@@ -29,6 +29,11 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   /// Refuses new requests. The turns continue until has_ended().
   void begin_close();
   bool has_queued_requests() const;
+  /// Whether the node that it has last talked to has durable subscriptions.
+  bool has_subscriptions() const {
+    const LockGuard lock(mutex_);
+    return last_gateway_.has_subscriptions;
+  }
   const HomeProcess& home() const { return home_; }
 
  protected:

@@ -43,7 +43,8 @@ Error overloaded(const HubConfig& config) {
 }
 
 std::size_t body_size(const protocol::Event& event) {
-  if (const auto* publication = get_if<event::PublishTopic>(&event)) return publication->body.size();
+  if (const auto* publication = get_if<event::PublishTopic>(&event))
+    return publication->body.size() + (publication->copies ? publication->copies->body.size() : 0);
   const auto* dispatch = get_if<event::DispatchEvent>(&event);
   return dispatch != nullptr ? dispatch->body.size() : 0;
 }
@@ -196,7 +197,11 @@ Result<void> NodeIngress::tell(protocol::Event event) {
 }
 
 /// A durable worker's publication waits for its save, and cannot be refused then.
-Result<void> NodeIngress::publish(event::PublishTopic publication) {
+Result<void> NodeIngress::publish(event::PublishTopic publication,
+                                  processhub::detail::LabelledBody labelled) {
+  auto copies = subscriptions_.copies_of(publication.topic, publication.message, publication.body, labelled);
+  if (!copies) return copies.error();
+  publication.copies = std::move(*copies);
   if (const auto* gate = node_.core.publish_gate(); gate != nullptr && DurableLife::current() == nullptr)
     if (auto admitted = gate->admit(publication.reliable); !admitted) return admitted;
   return tell(std::move(publication));

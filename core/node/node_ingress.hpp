@@ -26,7 +26,8 @@ class NodeIngress {
   /// An event that gets no answer.
   Result<void> tell(protocol::Event event);
   /// For the program, which can be refused while another node is behind.
-  Result<void> publish(protocol::event::PublishTopic publication);
+  Result<void> publish(protocol::event::PublishTopic publication,
+                       processhub::detail::LabelledBody labelled = {});
 
   // No limit applies to these two, because the core must receive them.
   /// From a worker's life cycle, from the store, or from the hub itself.
@@ -61,6 +62,7 @@ class NodeIngress {
   const HomeProcess home_{};
   NodeContext& node_;
   protocol::DirectCalls& direct_calls_;
+  const Subscriptions subscriptions_{node_.config.subscriptions};
   const bool mailboxes_block_ = node_.config.mailbox_policy == "block";
 };
 

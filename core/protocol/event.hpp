@@ -12,6 +12,7 @@
 #include "core/api/losses.hpp"
 #include "core/api/requests.hpp"
 #include "core/api/rights.hpp"
+#include "core/api/subscriptions.hpp"
 #include "core/base/one_of.hpp"
 #include "core/protocol/wire/call_batches.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
@@ -193,6 +194,7 @@ struct PublishTopic {
   std::string message{};
   Bytes body{};
   bool reliable = false;
+  CopiesPtr copies{};  ///< that the node has to store; a durable worker has saved its own
 };
 struct SubscribeTopic {
   SubscriberKind kind = SubscriberKind::program;
@@ -209,7 +211,7 @@ struct UnsubscribeTopic {
 struct PublicationsDropped {
   LossPlace place = LossPlace::program;
   std::uint64_t count = 0;
-  std::string subscriber{};  ///< for the log, such as a pattern
+  std::string subscriber{};  ///< its pattern
 };
 /// A subscription of the program gets a message without a topic, behind all publications so far. Its body is
 /// their TopicPosition.

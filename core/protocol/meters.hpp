@@ -66,6 +66,8 @@ struct Gauges {
   std::uint64_t unheard = 0;         ///< nodes whose publications do not arrive by themselves
   std::uint64_t quarantined = 0;     ///< active crash marks
   std::uint64_t statics_differ = 0;  ///< static children that run otherwise than the files say
+  std::uint64_t topic_bytes_for_peers = 0;
+  std::uint64_t topic_bytes_for_clients = 0;
   std::uint64_t entities_active = 0;
   std::uint64_t workflows_blocked = 0;  ///< of the types that this node checks
   std::uint64_t views_outdated = 0;     ///< or missing, of the types that this node checks
@@ -96,6 +98,9 @@ struct Meters {
   Histogram query_time{};  ///< of those that this node has run
   std::uint64_t queries_failed = 0;
   std::uint64_t entities_expired = 0;
+  std::uint64_t publications = 0;  ///< that this node has accepted
+  std::uint64_t publications_refused = 0;
+  std::uint64_t publications_to_clients = 0;
   std::array<std::uint64_t, kLossPlaces> publications_missed{};  ///< by LossPlace
   std::array<std::uint64_t, kLossPlaces> topic_gaps{};           ///< losses whose size is unknown
   Gauges now{};

@@ -8,6 +8,7 @@
 
 #include "core/protocol/wire/crash_mark.hpp"
 #include "core/store/store.hpp"
+#include "processhub/config.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
 #include "processhub/transport.hpp"
@@ -153,6 +154,24 @@ struct EntityReport {
   std::vector<NodeId> lack_latest_format{};
 };
 
+/// The subscribers of one pattern on a node.
+struct PatternReport {
+  std::string pattern{};
+  std::uint64_t workers = 0;
+  std::uint64_t clients = 0;
+  std::uint64_t delivered = 0;
+  std::uint64_t missed = 0;
+  std::uint64_t waiting_bytes = 0;        ///< in the core, without mailboxes and the program's queues
+  std::vector<std::uint64_t> serials{};   ///< of the workers that run
+  std::vector<std::uint64_t> programs{};  ///< their SubscriptionId
+};
+
+struct TopicReport {
+  std::vector<PatternReport> patterns{};  ///< of a child: only their texts
+  bool has_more = false;
+  std::vector<DurableSubscription> durable{};
+};
+
 struct Report {
   EntityReport entities{};
   TroubledChildren troubled{};  ///< for `inspect` only
@@ -180,6 +199,7 @@ struct Report {
   std::vector<CrashMark> crashes{};  ///< the active ones
   FileChanges file_changes{};
   ChildReport child{};
+  TopicReport topics{};  ///< for `topics` and `inspect-child` only
 };
 
 }  // namespace processhub::protocol

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/api/outcomes.hpp"
+#include "core/api/publishing.hpp"
 #include "core/api/sending.hpp"
 #include "core/runtime/calls/let_go.hpp"
 #include "core/runtime/calls/moved_from.hpp"
@@ -185,10 +186,22 @@ Result<void> Hub::broadcast_to(std::string_view tag, std::string_view message, B
 
 Result<void> Hub::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                               PublishOptions options) {
+  return publish_typed(topic, message, std::move(body), options, {});
+}
+Result<void> Hub::publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                                PublishOptions options, detail::LabelledBody labelled) {
   if (!impl_) return runtime::MovedFrom();
   if (auto good = check_publication(topic, message, body); !good) return good;
   return impl_->node().ingress().publish(
-      event::PublishTopic{std::string(topic), std::string(message), std::move(body), options.reliable});
+      {std::string(topic), std::string(message), std::move(body), options.reliable}, labelled);
+}
+Future<void> Hub::confirm_typed(std::string_view topic, std::string_view message, Bytes body,
+                                const ConfirmOptions& options, detail::LabelledBody labelled) {
+  auto request = publish_request(topic, message, std::move(body), options.reliable, labelled);
+  if (!request) return Future<void>(request.error());
+  const auto stored = std::make_shared<detail::TypedCall<void>>();
+  call_then(kPublishId, kPublishMessage, std::move(*request), call_options_of(options), stored);
+  return Future<void>(stored);
 }
 Result<SubscriptionId> Hub::subscribe(std::string_view pattern, TopicHandler handler) {
   return subscribe(pattern, std::move(handler), MissedHandler());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/requests.hpp"
+#include "core/api/subscriptions.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/host_name.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
@@ -66,8 +67,8 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (!parts.types.error().empty()) return {ErrorCode::invalid, parts.types.error()};
   auto first_host = prepare_hosts(parts.types, config);
   if (!first_host) return first_host.error();
-  const auto entities = declared_entities(parts.types, config);
-  if (!entities) return entities.error();
+  if (const auto entities = declared_entities(parts.types, config); !entities) return entities.error();
+  if (auto good = check_subscription_receivers(parts.types, config); !good) return good.error();
   const runtime::SignalsBlocked for_our_threads;
   auto hooks = parts.hook_functions.make(config);
   if (!hooks) return hooks.error();
@@ -322,8 +323,8 @@ Metrics Hub::Impl::metrics() const {
         {*cluster, of.stats(), of.meters(), of.worker_counters(), of.load(), of.commands_waiting(),
          of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt,
          of.workers()->figures().read(), gateway_ ? gateway_->load() : runtime::GatewayLoad(),
-         spans_ ? spans_->counts() : SpanCounts(), thread_times_.read(),
-         of.workers()->figures().read_types()});
+         spans_ ? spans_->counts() : SpanCounts(), thread_times_.read(), of.workers()->figures().read_types(),
+         hooks_.topic_load()});
   }
   metrics.node = of.id();
   metrics.hub_id = hub_id_;

@@ -88,6 +88,7 @@ class Hub::Impl final : public runtime::AdminHub {
   store::Store* store() const override { return node().store(); }
   const runtime::WorkerHost* workers() const override { return &node().workers(); }
   const WorkerTypes* worker_types() const override { return types_.get(); }
+  std::uint64_t waiting_bytes(SubscriptionId id) const override { return hooks_.waiting_bytes(id); }
   const std::vector<std::string>& masked() const override { return masked_; }
   std::vector<protocol::Concern> concerns() const override;
   std::vector<runtime::RecentFailures> recent_failures() const override;

@@ -144,7 +144,8 @@ protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
   protocol::Identity identity{id_, advertised.router, advertised.publisher, random_number()};
   if (store() != nullptr) identity.store = store()->id();
   identity.entities = declared_entities(*shared_.types, config_).value();  // checked by Hub::Impl
-  identity.types = protocol::offers_of(*shared_.types, identity.entities, identity.store);
+  identity.types = protocol::offers_of(*shared_.types, identity.entities, identity.store,
+                                       Subscriptions(config_.subscriptions));
   identity.make_strategies = shared_.parts.make_strategies;
   identity.notes = storage_.notes_at_start;
   identity.set_views_and_workflows(*shared_.types);

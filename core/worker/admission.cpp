@@ -115,8 +115,7 @@ bool Admission::full(const WorkerCell& cell, const protocol::PostedMessage& mess
   // Decided without reading what the turn writes.
   if (activity == nullptr || (!activity->large_batch && !half_full(activity->inbox))) return false;
   if (cell.messages() >= most_messages_) return true;
-  const auto waiting = (std::uint64_t{activity->inbox.weight()} + activity->turn.weight()) * 64;
-  return waiting >= most_bytes_ + (message.content().size() <= kSmallBody ? most_bytes_ / 8 : 0);
+  return cell.mailbox_bytes() >= most_bytes_ + (message.content().size() <= kSmallBody ? most_bytes_ / 8 : 0);
 }
 
 /// A durable worker may take nothing for as long as its store is unavailable.

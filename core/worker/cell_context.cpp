@@ -82,20 +82,27 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
   if (marked) exclusive->note_call(number, to, message, trace);
 }
 
-void CellContext::raise(WorkerConcerns::Kind kind, protocol::Concern concern) const {
-  concern.text = describe() + ": " + concern.text;
-  if (!given_up() && services().concerns().raise(kind, serial_, concern))
-    services().warn(concern.text + "; " + concern.advice);
+void raise_concern(const CellContext& of, WorkerConcerns::Kind kind, protocol::Concern concern) {
+  concern.text = of.describe() + ": " + concern.text;
+  if (!of.given_up() && of.services().concerns().raise(kind, of.serial(), concern))
+    of.services().warn(concern.text + "; " + concern.advice);
 }
 
-void CellContext::publish_raw(std::string_view topic, std::string_view message, Bytes body,
-                              PublishOptions options) {
+void CellContext::publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                                PublishOptions options, processhub::detail::LabelledBody labelled) {
   if (given_up()) return;
   if (const auto good = check_publication(topic, message, body); !good)
     throw std::invalid_argument(good.error().message);
+  auto found = services().subscriptions().copies_of(topic, message, body, labelled);
+  if (!found) throw std::invalid_argument(found.error().message);
+  auto copies = std::move(*found);
+  if (copies && durable_ && !mutated(Mutation::copy_misses_save)) {
+    for (const auto& receiver : copies->receivers) send_raw(receiver, message, copies->body, {});
+    copies = nullptr;
+  }
   send(std::mem_fn(&WorkerEvents::on_event),
        protocol::event::PublishTopic{std::string(topic), std::string(message), std::move(body),
-                                     options.reliable});
+                                     options.reliable, std::move(copies)});
 }
 
 std::string CellContext::describe() const {
@@ -133,7 +140,8 @@ bool CellContext::handler_awaits_timer() const {
   return own_ && durable_ && durable_->has_suspended_run() && !follows() &&
          std::ranges::any_of(own_->timers, [this](const auto& timer) {
            const auto* run = durable_->find_run(run_of(timer.second.handler));
-           return run != nullptr && !run->reply && timer.second.due < steady_now() + kSoon &&
+           return run != nullptr && !run->reply &&
+                  timer.second.due < services().executor().steady_now() + kSoon &&
                   timer.second.period == SteadyTime::duration::zero();
          });
 }
@@ -147,7 +155,7 @@ bool CellContext::has_callbacks() const {
 TimerId CellContext::add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
                                std::function<void()> action) {
   const TimerId id = ++last_callback_;
-  const auto due = steady_now() + delay;
+  const auto due = services().executor().steady_now() + delay;
   own().timers.emplace(id, Timer{std::move(action), period, due});
   if (!follows()) arm(id, due);
   return id;
@@ -206,8 +214,8 @@ void CellContext::subscribe(std::string_view pattern) {
       node.on_report(
           protocol::LogLevel::warn,
           "the entity '" + id() + "' subscribes to '" + std::string(pattern) +
-              "', but an entity misses publications while it is dormant or moves, also reliable ones: let "
-              "the publisher send() to it, or subscribe in a child that forwards with send()");
+              "', but an entity misses publications while it is dormant or moves, also reliable ones: use "
+              "a durable subscription, [subscription.NAME]");
     node.on_event(protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_,
                                                   std::string(pattern),
                                                   setup().worker_class->find(Missed::ph_name) != nullptr});
@@ -249,7 +257,8 @@ void CellContext::run_timer(TimerId timer) {
   auto& again = it->second;
   again.action = std::move(action);
   // Missed periods are skipped; the rhythm stays.
-  again.due += again.period * std::max<std::int64_t>(1, (steady_now() - again.due) / again.period + 1);
+  again.due += again.period *
+               std::max<std::int64_t>(1, (services().executor().steady_now() - again.due) / again.period + 1);
   arm(timer, again.due);
 }
 

@@ -52,7 +52,11 @@ class CellContext : public WorkerContext {
   MonitorId monitor_children(std::function<void(const ChildNews&)> then) override;
   void unmonitor(MonitorId monitor) override;
   void publish_raw(std::string_view topic, std::string_view message, Bytes body,
-                   PublishOptions options) override;
+                   PublishOptions options) override {
+    publish_typed(topic, message, std::move(body), options, {});
+  }
+  void publish_typed(std::string_view topic, std::string_view message, Bytes body, PublishOptions options,
+                     processhub::detail::LabelledBody labelled) override;
   void subscribe(std::string_view pattern) override;
   void unsubscribe(std::string_view pattern) override;
   std::shared_ptr<processhub::detail::WorkerLink> link() override;
@@ -96,8 +100,6 @@ class CellContext : public WorkerContext {
   std::function<void(Result<Bytes>)> answer_to(std::uint64_t continuation) const {
     return services().answer_to(serial_, continuation);
   }
-  /// Logs the concern once, and keeps it for `doctor`.
-  void raise(WorkerConcerns::Kind kind, protocol::Concern concern) const;
 
   // -- user code: each may throw whatever the user throws
   void run_timer(TimerId timer);
@@ -119,11 +121,13 @@ class CellContext : public WorkerContext {
   /// While it waits to be moved, a worker takes only the messages that its own open calls have caused. Each
   /// of those calls carries a trace for that.
   bool is_caused_by_own_call(const protocol::PostedMessage& message) const;
-  /// Of the message that is being handled.
-  void set_topic(std::shared_ptr<const TopicMessage> topic) {
-    own().topic = std::move(topic);
+  // Around the handler of a publication.
+  void begin_publication(std::shared_ptr<const TopicMessage> publication) {
+    services().counters().publication();
+    own().topic = std::move(publication);
     own_->topic_handler = running_code.handler;
   }
+  void end_publication() { own().topic = nullptr; }
 
  protected:
   /// Of this activation, as hooks may have altered it; without the id.
@@ -137,7 +141,6 @@ class CellContext : public WorkerContext {
   bool has_callbacks() const;
   /// Timers, continuations and monitors end with the object.
   void drop_callbacks();
-  SteadyTime steady_now() const { return services().executor().steady_now(); }
   void arm(TimerId timer, SteadyTime due) const { services().executor().arm({due, serial_, timer}); }
   void disarm(TimerId timer, SteadyTime due) const { services().executor().disarm({due, serial_, timer}); }
 
@@ -199,6 +202,9 @@ class CellContext : public WorkerContext {
   Role role_;
   std::atomic<bool> given_up_{false};  // written under the lock of TurnState
 };
+
+/// Logs the concern once, and keeps it for `doctor`.
+void raise_concern(const CellContext& of, WorkerConcerns::Kind kind, protocol::Concern concern);
 
 /// For the library's own casts, which wait for no save.
 inline void cast_at_once(const CellContext& from, std::string_view to, std::string_view name, Bytes&& body) {

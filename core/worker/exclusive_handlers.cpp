@@ -92,8 +92,8 @@ void ExclusiveHandlers::report_long_wait(SteadyTime::duration waited) {
   if (durable != nullptr) durable->end_isolation();
   const bool is_sent =
       transaction != nullptr && durable->find_run(transaction->run)->way == HandlerRun::Way::sent;
-  cell_.raise(
-      WorkerConcerns::handler_blocks,
+  raise_concern(
+      cell_, WorkerConcerns::handler_blocks,
       {"handler_blocks", false,
        std::string(handler_->transactional ? "the transactional" : "the exclusive") + " handler '" +
            handler_->name + "' has not answered for " + std::to_string(waited / std::chrono::seconds(1)) +

@@ -134,6 +134,9 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   }
   /// In its mailbox and in the running batch.
   std::uint32_t messages() const { return activity_ ? activity_->inbox.messages() + turn().messages() : 0; }
+  std::uint64_t mailbox_bytes() const {
+    return activity_ ? (std::uint64_t{activity_->inbox.weight()} + turn().weight()) * 64 : 0;
+  }
   /// Null: it is never passivated.
   Passivation* passivation() const {
     return setup().passivation.after.count() > 0 ? &setup().passivation : nullptr;

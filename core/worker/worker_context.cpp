@@ -94,6 +94,11 @@ void WorkerContext::send_for_answer_raw(std::string_view, std::string_view, Byte
       "processhub: send_for_answer needs a durable worker with a handler for ph::SendAnswer");
 }
 
+void WorkerContext::publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                                  PublishOptions options, detail::LabelledBody /*labelled*/) {
+  publish_raw(topic, message, std::move(body), options);
+}
+
 void WorkerContext::send_raw(std::string_view, std::string_view, Bytes, SendOptions) {
   throw std::logic_error("processhub: this context has no store to send to");
 }

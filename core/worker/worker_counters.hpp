@@ -24,6 +24,7 @@ struct WorkerCounts {
   std::uint64_t slow_inline = 0;
   std::uint64_t stuck = 0;
   KeyCounts<> keyed_calls{};
+  std::uint64_t publications = 0;  ///< that handlers have received
 };
 
 /// A worker that has been in one handler for a second or more.
@@ -91,6 +92,7 @@ class WorkerCounters {
     s.turns.fetch_add(1, std::memory_order_relaxed);
     s.handled.fetch_add(handled, std::memory_order_relaxed);
   }
+  void publication() { stripes_[thread_stripe()].publications.fetch_add(1, std::memory_order_relaxed); }
   void crash() { crashes_.fetch_add(1, std::memory_order_relaxed); }
   void dead_letter() { dead_letters_.fetch_add(1, std::memory_order_relaxed); }
   void mailbox_full(bool of_cast) {
@@ -106,6 +108,7 @@ class WorkerCounters {
     for (const auto& s : stripes_) {
       c.turns += s.turns.load(std::memory_order_relaxed);
       c.handled += s.handled.load(std::memory_order_relaxed);
+      c.publications += s.publications.load(std::memory_order_relaxed);
     }
     c.crashes = crashes_.load(std::memory_order_relaxed);
     c.dead_letters = dead_letters_.load(std::memory_order_relaxed);
@@ -121,6 +124,7 @@ class WorkerCounters {
   struct alignas(64) Stripe {
     std::atomic<std::uint64_t> turns{0};
     std::atomic<std::uint64_t> handled{0};
+    std::atomic<std::uint64_t> publications{0};
   };
   std::array<Stripe, kStripes> stripes_{};
   std::atomic<std::uint64_t> crashes_{0};

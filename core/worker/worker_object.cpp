@@ -276,9 +276,10 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
 }
 
 void WorkerObject::save_record() {
-  durable_->end_turn([this] { return record(); }, steady_now(), services().executor().now());
+  durable_->end_turn([this] { return record(); }, services().executor().steady_now(),
+                     services().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
-  if (const auto wait = durable_->plan_stored_work()) wake_by(steady_now() + *wait);
+  if (const auto wait = durable_->plan_stored_work()) wake_by(services().executor().steady_now() + *wait);
 }
 
 /// The timer is never postponed, although each call may postpone a reminder. A timer that fires too early

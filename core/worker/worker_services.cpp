@@ -12,6 +12,7 @@ WorkerServices::WorkerServices(const HubConfig& config, Options options, WorkerE
               config.inline_limit,     config.shutdown_timeout,
               config.mailbox_limit,    config.blocking_threads,
               config.blocking_queue},
+      subscriptions_(config.subscriptions),
       executor_(std::move(executor)),
       port_(events),
       durable_limits_{config.max_state,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/api/span.hpp"
+#include "core/api/subscriptions.hpp"
 #include "core/protocol/tap.hpp"
 #include "core/worker/blocking_jobs.hpp"
 #include "core/worker/durable/durable_life.hpp"
@@ -49,6 +50,7 @@ class WorkerServices {
   const std::string& hub_id() const { return hub_id_; }
   const Options& options() const { return options_; }
   const Limits& limits() const { return limits_; }
+  const Subscriptions& subscriptions() const { return subscriptions_; }
   const DurableLife::Limits& durable_limits() const { return durable_limits_; }
   WorkerExecutor& executor() const { return *executor_; }
   EventPort& port() { return port_; }
@@ -82,6 +84,7 @@ class WorkerServices {
   const Options options_;
   const std::string hub_id_;
   const Limits limits_;
+  const Subscriptions subscriptions_;
   const std::unique_ptr<WorkerExecutor> executor_;
   const Time began_ = executor_->now();
   EventPort port_;

@@ -363,10 +363,10 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   }
   if (mutated(Mutation::handles_mail_twice)) invoke("a handler", message, handler, delivery, false, [] {});
   const bool fine = invoke("a handler", message, handler, delivery, false, [&] {
-    if (message.topic() != nullptr) cell_->set_topic(message.shared);
+    if (message.topic() != nullptr) cell_->begin_publication(message.shared);
   });
   if (delivery.refused) report_failure(*cell_, HandlerRun::Way::cast, message.message, *delivery.refused);
-  if (message.topic() != nullptr) cell_->set_topic(nullptr);
+  if (message.topic() != nullptr) cell_->end_publication();
   if (!fine && give_back(message, nullptr)) return false;
   end_cast(measured, handler, fine, delivery.refused);
   return fine;

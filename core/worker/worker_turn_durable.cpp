@@ -138,13 +138,13 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   if (!caller && run.handler != nullptr && answers)
     delivery.reply =
         std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, std::move(delivery.reply));
-  if (message.topic() != nullptr) cell_->set_topic(message.shared);
+  if (message.topic() != nullptr) cell_->begin_publication(message.shared);
   const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
   const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {
     if (durable.behind()) cell_->catch_up();
     if (takes_snapshot) durable.take_snapshot(cell_->record(), cell_->coroutines());
   });
-  if (message.topic() != nullptr) cell_->set_topic(nullptr);
+  if (message.topic() != nullptr) cell_->end_publication();
   if (delivery.refused) report_failure(*cell_, run.way, message.message, *delivery.refused);
   if (fine && delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   if (fine && !answers)

@@ -32,11 +32,11 @@ void refuse_sent(WorkerCell& cell, const HandlerRun& run) {
     return cell.durable()->inbox().fail(*run.misfit);
   cell.durable()->refuse(run, waits);
   if (!waits) return;
-  cell.raise(WorkerConcerns::message_waits,
-             {"messages_need_upgrade", false,
-              "the sent message '" + message +
-                  "' waits for a node that can handle it, and holds back the later ones",
-              "finish the upgrade; hubctl messages shows why this node cannot"});
+  raise_concern(cell, WorkerConcerns::message_waits,
+                {"messages_need_upgrade", false,
+                 "the sent message '" + message +
+                     "' waits for a node that can handle it, and holds back the later ones",
+                 "finish the upgrade; hubctl messages shows why this node cannot"});
 }
 
 /// Some version of the class has set the reminder, so one without a handler always waits.
@@ -47,9 +47,10 @@ void refuse_reminder(WorkerCell& cell, const HandlerRun& run) {
   const bool waits = run.handler == nullptr || has_other_version(cell, message);
   cell.durable()->refuse(run, waits);
   if (!waits) return cell.engine().warn(cell.describe() + ": " + what + " has failed: " + *run.misfit);
-  cell.raise(WorkerConcerns::reminder_waits,
-             {"reminders_need_upgrade", false, what + " waits for a node that can handle it: " + *run.misfit,
-              "finish the upgrade; if the message was removed on purpose, call forget_reminder in on_start"});
+  raise_concern(
+      cell, WorkerConcerns::reminder_waits,
+      {"reminders_need_upgrade", false, what + " waits for a node that can handle it: " + *run.misfit,
+       "finish the upgrade; if the message was removed on purpose, call forget_reminder in on_start"});
 }
 
 }  // namespace

@@ -18,7 +18,10 @@ void Execution::begin_new(std::uint32_t position, StepRecord step, detail::StepR
     if (cell_.services().concerns().is_first_warning("omits " + std::string(type.name)))
       cell_.services().warn("the step '" + step.name + "' of '" + cell_.id() + "': " + warning_about(type));
   const TraceScope scope(recorder_.trace_of(position));
-  if (request.kind == StepKind::send)
+  if (auto& publication = request.publication)
+    cell_.publish_typed(request.to, request.message, std::move(publication->body), {publication->reliable},
+                        detail::LabelledBody::of_encoded(request.body));
+  else if (request.kind == StepKind::send)
     cell_.send_raw(request.to, request.message, std::move(request.body), {});
   const bool is_call = request.kind == StepKind::call;
   const bool is_cancelled = is_call && request.options.cancellable && journal_.is_cancel_pending();

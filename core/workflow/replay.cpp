@@ -23,7 +23,9 @@ std::string describe(StepKind kind, std::string_view name, std::string_view peer
                      peer.empty() ? "" : fmt::format(" {} '{}'", relation, peer));
 }
 
+/// No id has a space, so a publication differs from every send.
 std::string peer_of(const detail::StepRequest& request) {
+  if (request.publication) return storable_text("topic " + std::string(request.to));
   if (request.kind == StepKind::first_of) return fmt::format("{}", fmt::join(request.members, ", "));
   return storable_text(request.kind == StepKind::receive ? request.message : request.to);
 }

@@ -172,10 +172,11 @@ void Runs::show_ignored_stop() {
   constexpr auto kConcern = runtime::WorkerConcerns::step_ignores_stop;
   const auto first = std::ranges::find_if(attempts_, [](const auto& one) { return one.second->ignored; });
   if (first == attempts_.end()) return cell_.services().concerns().clear(kConcern, cell_.serial());
-  cell_.raise(kConcern, {"step_ignores_stop", false,
-                         fmt::format("the work of {} goes on after {}", describe_step(journal_, first->first),
-                                     first->second->ignored),
-                         "let it take a std::stop_token and watch it, or give its I/O a timeout"});
+  raise_concern(cell_, kConcern,
+                {"step_ignores_stop", false,
+                 fmt::format("the work of {} goes on after {}", describe_step(journal_, first->first),
+                             first->second->ignored),
+                 "let it take a std::stop_token and watch it, or give its I/O a timeout"});
 }
 
 void Runs::cancel_all() {

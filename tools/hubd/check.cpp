@@ -10,6 +10,7 @@
 #include "core/api/host_counts.hpp"
 #include "core/api/msgpack_json.hpp"
 #include "core/api/store_id.hpp"
+#include "core/api/subscriptions.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/environment.hpp"
 #include "core/config/forms/values.hpp"
@@ -43,6 +44,7 @@ HubConfig silent(HubConfig hub) {
   hub.seeds.clear();
   hub.static_children.clear();
   hub.entities.clear();
+  hub.subscriptions.clear();
   hub.hooks.clear();
   hub.store.clear();
   hub.crash_file.clear();
@@ -218,8 +220,11 @@ Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config
   if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
   if (auto ok = check_stores(config, places); !ok) return ok.error();
   auto doubts = loaded->types.doubts();
-  for (const auto& hub : config.hubs)
+  for (const auto& hub : config.hubs) {
     for (auto& doubt : doubts_about_entities(loaded->types, hub)) doubts.push_back(std::move(doubt));
+    for (const auto& doubt : doubts_about_subscriptions(loaded->types, hub))
+      doubts.push_back(places.of(hub.hub_id, doubt) + doubt);
+  }
   return doubts;
 }
 

@@ -205,11 +205,25 @@ Result<void> Client::broadcast_raw(std::string_view tag, std::string_view messag
 
 Result<void> Client::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                                  PublishOptions options) {
+  return publish_typed(topic, message, std::move(body), options, {});
+}
+
+Result<void> Client::publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                                   PublishOptions options, detail::LabelledBody labelled) {
   if (!impl_) return runtime::MovedFrom();
-  if (auto good = check_publication(topic, message, body); !good) return good;
-  const protocol::PublishArgs args{std::string(topic), std::string(message), std::move(body),
-                                   options.reliable};
-  return impl_->tell("publish", encode(args));
+  if (impl_->home().left()) return runtime::HomeProcess::error();
+  auto request = publish_request(topic, message, std::move(body), options.reliable,
+                                 impl_->engine().has_subscriptions() ? labelled : detail::LabelledBody());
+  return request ? impl_->tell("publish", std::move(*request)) : request.error();
+}
+
+Future<void> Client::confirm_typed(std::string_view topic, std::string_view message, Bytes body,
+                                   const ConfirmOptions& options, detail::LabelledBody labelled) {
+  auto request = publish_request(topic, message, std::move(body), options.reliable, labelled);
+  if (!request) return Future<void>(request.error());
+  const auto stored = std::make_shared<detail::TypedCall<void>>();
+  call_then(kPublishId, kPublishMessage, std::move(*request), call_options_of(options), false, stored);
+  return Future<void>(stored);
 }
 
 Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler handler, ms timeout) {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/api/entity_declarations.hpp"
+#include "core/api/subscriptions.hpp"
 #include "core/runtime/hub_parts.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/runtime/operate/signals.hpp"
@@ -70,6 +71,7 @@ Result<void> check_hub(const HubConfig& config, const WorkerTypes& types, const 
   if (auto valid = config.validate(); !valid) return valid;
   if (!types.error().empty()) return {ErrorCode::invalid, types.error()};
   if (const auto entities = declared_entities(types, config); !entities) return entities.error();
+  if (auto good = check_subscription_receivers(types, config); !good) return good;
   if (auto made = hooks.make(config); !made) return made.error();
   auto catalog = builtin_strategies();
   if (auto built = catalog.add(strategies).build(config); !built) return built.error();

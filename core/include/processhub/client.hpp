@@ -135,10 +135,24 @@ class PROCESSHUB_API Client {
   /// stopped.
   template <class M>
   Result<void> publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    return publish_raw(topic, message_name<M>(), processhub::encode(message), options);
+    return publish_typed(topic, message_name<M>(), processhub::encode(message), options,
+                         detail::LabelledBody::of(message));
   }
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});
+  /// The same, and complete when the store has a copy for each durable subscription that matches. Other
+  /// subscribers get it after that. Errors: invalid, overloaded, refused (the node lacks a subscription that
+  /// another node has). After timeout and unknown some copies may be stored: retry with an idempotency key.
+  template <class M>
+  Future<void> publish_confirmed(std::string_view topic, const M& message,
+                                 const ConfirmOptions& options = {}) {
+    return confirm_typed(topic, message_name<M>(), processhub::encode(message), options,
+                         detail::LabelledBody::of(message));
+  }
+  Future<void> publish_confirmed_raw(std::string_view topic, std::string_view message, Bytes body,
+                                     const ConfirmOptions& options = {}) {
+    return confirm_typed(topic, message, std::move(body), options, {});
+  }
   /// Returns when a node has confirmed it: what is published from then on is delivered. The handler runs on
   /// the callback thread, in order. The subscription goes along to another node, which goes on with the
   /// reliable messages where the last one stopped. What comes while 100,000 or 64 MiB wait for handlers is
@@ -216,6 +230,10 @@ class PROCESSHUB_API Client {
                  bool named, std::shared_ptr<detail::CallSink> answered);
   Result<void> cast_to(std::string_view id, std::string_view message, Bytes body, To to);
   Result<void> broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to);
+  Result<void> publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                             PublishOptions options, detail::LabelledBody labelled);
+  Future<void> confirm_typed(std::string_view topic, std::string_view message, Bytes body,
+                             const ConfirmOptions& options, detail::LabelledBody labelled);
   std::unique_ptr<Impl> impl_;
 };
 

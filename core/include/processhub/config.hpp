@@ -39,6 +39,16 @@ struct HookChoice {
   friend bool operator==(const HookChoice&, const HookChoice&) = default;
 };
 
+/// A section [subscription.NAME], for one of its messages. The publisher's node also sends each matching
+/// publication to a durable entity or child. Every node needs the same subscriptions.
+struct DurableSubscription {
+  std::string name{};     ///< for errors and tools; may be empty
+  std::string topic{};    ///< a pattern, in which one token may be `{key}`; as the last it takes the rest
+  std::string message{};  ///< the name of the message; other messages on the topic are not sent
+  std::string to{};       ///< the receiver's id, such as "stock/{key}"
+  friend bool operator==(const DurableSubscription&, const DurableSubscription&) = default;
+};
+
 struct SecurityConfig {
   bool insecure = false;  ///< allow other than loopback addresses without keys
   std::string
@@ -167,7 +177,9 @@ struct HubConfig {
   std::string registry_file{};
   ms gateway_stream_age{0};  ///< an event stream ends at this age, and its reader reconnects; 0: never
 
-  std::uint64_t topic_buffer_bytes = 256ULL << 20;  ///< publications that wait for one other node
+  std::uint64_t topic_buffer_bytes = 256ULL << 20;   ///< publications that wait for one other node
+  std::vector<DurableSubscription> subscriptions{};  ///< they need a store
+  std::vector<std::string> gateway_publish{};  ///< patterns on which a gateway without tokens may publish
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

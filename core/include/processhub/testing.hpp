@@ -224,10 +224,25 @@ class PROCESSHUB_API Cluster {
   template <class M>
   Result<void> publish(std::string_view node, std::string_view topic, const M& message,
                        PublishOptions options = {}) {
-    return publish_raw(node, topic, detail::published_name<M>(), processhub::encode(message), options);
+    return publish_typed(node, topic, detail::published_name<M>(), processhub::encode(message), options,
+                         detail::LabelledBody::of(message));
   }
   Result<void> publish_raw(std::string_view node, std::string_view topic, std::string_view message,
                            Bytes body, PublishOptions options = {});
+  /// As Hub::publish_confirmed, on a node or client: steps time until the store has every copy.
+  template <class M>
+  Result<void> publish_confirmed(std::string_view node, std::string_view topic, const M& message,
+                                 const ConfirmOptions& options = {}) {
+    const auto pending = begin_publish_confirmed(node, topic, message, options);
+    wait([&pending] { return pending.ready(); }, in_range(options.timeout));
+    return pending.ready() ? pending.result() : Result<void>(unanswered("publish_confirmed", node));
+  }
+  template <class M>
+  Pending<void> begin_publish_confirmed(std::string_view node, std::string_view topic, const M& message,
+                                        const ConfirmOptions& options = {}) {
+    return begin_confirm(node, topic, detail::published_name<M>(), processhub::encode(message), options,
+                         detail::LabelledBody::of(message));
+  }
   /// As Hub::subscribe, on a node and not a client. It steps time until the subscription is in place.
   Result<Subscription> subscribe(std::string_view node, std::string_view pattern);
   /// As Hub::send: steps time until the store has the message.
@@ -308,6 +323,10 @@ class PROCESSHUB_API Cluster {
                       const CallOptions& options, Answer answer);
   Pending<void> begin_send_raw(std::string_view node, std::string_view id, std::string_view message,
                                Bytes body, SendOptions options);
+  Result<void> publish_typed(std::string_view node, std::string_view topic, std::string_view message,
+                             Bytes body, PublishOptions options, detail::LabelledBody labelled);
+  Pending<void> begin_confirm(std::string_view node, std::string_view topic, std::string_view message,
+                              Bytes body, const ConfirmOptions& options, detail::LabelledBody labelled);
   void wait(const std::function<bool()>& ready, Duration timeout);
   Error unanswered(std::string_view what, std::string_view node) const;
   std::optional<ChildInfo> find_child(std::string_view seen_by, const std::string& id) const;

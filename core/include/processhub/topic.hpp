@@ -6,7 +6,9 @@
 // and lossy publications are each ordered among themselves. Plain values; any thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -15,11 +17,20 @@
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
+#include "processhub/short_text.hpp"
 
 namespace processhub {
 
 struct PublishOptions {
   bool reliable = false;
+};
+
+/// Of publish_confirmed().
+struct ConfirmOptions {
+  bool reliable = false;
+  std::chrono::milliseconds timeout{5'000};  ///< for the store to take every copy
+  /// Up to 255 bytes. Each durable receiver gets one message for each key, for key_retention. Empty: no key.
+  ShortText idempotency_key{};
 };
 
 /// The largest body that is published; what is larger belongs into a call.
@@ -70,6 +81,29 @@ struct MissedFields {
   bool exact = false;
   PROCESSHUB_FIELDS(topic, publisher, incarnation, count, reliable, exact)
 };
+
+/// Encodes a published message for the store, which only a durable subscription needs. It refers to the
+/// message, and is valid during one call.
+class LabelledBody {
+ public:
+  LabelledBody() = default;
+  template <class M>
+  static LabelledBody of(const M& message) {
+    return {std::addressof(message),
+            [](const void* m) { return detail::encode_labelled(*static_cast<const M*>(m)); }};
+  }
+  static LabelledBody of_encoded(const Bytes& body) {
+    return {&body, [](const void* bytes) { return *static_cast<const Bytes*>(bytes); }};
+  }
+  /// Empty: the type of the message is unknown.
+  Bytes encode() const { return encode_ != nullptr ? encode_(message_) : Bytes(); }
+
+ private:
+  LabelledBody(const void* message, Bytes (*function)(const void*)) : message_(message), encode_(function) {}
+
+  const void* message_ = nullptr;
+  Bytes (*encode_)(const void*) = nullptr;
+};
 }  // namespace detail
 
 template <>
@@ -86,6 +120,12 @@ struct Codec<Missed> {
 
 /// Names one subscription of a hub or client.
 using SubscriptionId = std::uint64_t;
+
+/// Any text as one token of a topic or pattern: `"chirps." + escape_topic_part("ada@example.org")` is
+/// "chirps.ada@example%2Eorg". Different texts give different tokens, in every version.
+PROCESSHUB_NODISCARD PROCESSHUB_API std::string escape_topic_part(std::string_view text);
+/// The text that escape_topic_part() has made this token from.
+PROCESSHUB_NODISCARD PROCESSHUB_API std::string unescape_topic_part(std::string_view part);
 
 /// Tokens without spaces, `*` and `>`; none is empty, 255 bytes at most.
 PROCESSHUB_API Result<void> check_topic(std::string_view topic);

@@ -250,11 +250,13 @@ class PROCESSHUB_API WorkerContext {
   /// Removes the child for good after this turn, whatever its restart kind.
   virtual void stop_self() = 0;
 
-  /// To all subscribers of a matching pattern, on all nodes. A name that is no topic, or a body that is too
-  /// large, throws std::invalid_argument.
+  /// To all subscribers of a matching pattern, on all nodes. For each durable subscription that matches, it
+  /// is also a send(). A name that is no topic, a body that is too large, or a receiver's id that is too long
+  /// throws std::invalid_argument.
   template <class M>
   void publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    publish_raw(topic, detail::published_name<M>(), processhub::encode(message), options);
+    publish_typed(topic, detail::published_name<M>(), processhub::encode(message), options,
+                  detail::LabelledBody::of(message));
   }
   virtual void publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options) = 0;
@@ -407,6 +409,8 @@ class PROCESSHUB_API WorkerContext {
   virtual HubAccess& hub();
 
  protected:
+  virtual void publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                             PublishOptions options, detail::LabelledBody labelled);
   friend void detail::report_unheard(WorkerContext& context, const Error& error);
   friend class detail::SavedAwait;
   /// True: `then` runs as a turn when all changes so far are stored. False: there is nothing to wait for.

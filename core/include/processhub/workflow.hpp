@@ -204,6 +204,18 @@ class Steps {
   Step<void> send(std::string_view name, std::string_view to, M&& message) {
     return {log_, with_message<void>(Kind::send, name, to, std::forward<M>(message))};
   }
+  /// Publishes when this step is saved. Durable subscriptions get the message exactly once, and other
+  /// subscribers at most once. It need not be awaited.
+  template <class M>
+  Step<void> publish(std::string_view name, std::string_view topic, M&& message,
+                     PublishOptions options = {}) {
+    using Message = std::remove_cvref_t<M>;
+    auto plain = processhub::encode<Message>(message);
+    auto request = with_message<void>(Kind::send, name, topic, std::forward<M>(message));
+    request.message = detail::published_name<Message>();
+    request.publication = {std::move(plain), options.reliable};
+    return {log_, std::move(request)};
+  }
   /// Its end is fixed when it is first reached. An error: the workflow is cancelled.
   [[nodiscard]] Step<Result<void>> sleep(std::string_view name, std::chrono::milliseconds duration) {
     return {log_, {.kind = Kind::sleep, .name = name, .delay = duration}};

@@ -111,9 +111,11 @@ void ClientCore::route(ClientRequest request) {
     return fail(std::move(request), {ErrorCode::node_down, failure().message + "; nothing was sent"});
   // One that is being drained is not drained anew: under load the answer would always come to an older
   // question.
-  const auto id = request.content.kind() == MessageKind::find ? any_usable()  // queries need no order
-                  : ways_.draining(request.child)             ? 0
-                                                              : way_of(request.child);
+  const auto kind = request.content.kind();
+  const auto id = kind == MessageKind::find || kind == MessageKind::publish
+                      ? any_usable()  // they concern no child
+                  : ways_.draining(request.child) ? 0
+                                                  : way_of(request.child);
   if (ways_.draining(request.child)) return ways_.hold(std::move(request));
   if (id == 0) return waiting_.push_back(std::move(request));
   send(id, links_.at(id), std::move(request));
@@ -125,6 +127,10 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   // That node may know nothing of numbers, and would hand it to any child.
   if (request.lost && !link.session.has_store()) return give_up(request, *request.lost);
   open_envelope(request.content);  // a program may have written it, with call_raw
+  if (request.content.kind() == MessageKind::publish && !link.session.confirms_publications())
+    return give_up(
+        request, {ErrorCode::refused, "publish_confirmed: the node " +
+                                          std::string(link.session.node().name()) + " has an older version"});
   if (is_too_old(link.session, request.content))
     return give_up(request, refusal_by_older_node(link.session.node(), request.content.key != nullptr));
   const auto number = ++last_number_;
@@ -385,8 +391,9 @@ void ClientCore::fail(ClientRequest request, Error error) {
     later_.emplace(due, std::move(request));
     return;
   }
-  const bool lost =
-      !error.answered && (error.code == ErrorCode::node_down || error.code == ErrorCode::unknown);
+  // A publication is also `unknown` if the store has refused some copies, and a retry would hide why.
+  const bool may_be_lost = error.code == ErrorCode::unknown && request.content.kind() != MessageKind::publish;
+  const bool lost = !error.answered && (error.code == ErrorCode::node_down || may_be_lost);
   const auto due = now_ + kLostAgain;
   if (!request.number || !lost || due >= request.deadline || over_) return give_up(request, std::move(error));
   request.lost = std::move(error);

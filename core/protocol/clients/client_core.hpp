@@ -24,6 +24,7 @@ namespace processhub::protocol {
 struct Gateway {
   NodeId node{};
   std::uint64_t longest = ~std::uint64_t{0};  ///< bytes of a request
+  bool has_subscriptions = false;             ///< durable ones
 };
 /// `bytes`: of a request's id, name and body.
 Result<void> check_size(std::size_t bytes, const Gateway& to);

@@ -50,7 +50,7 @@ void ClientCore::choose_gateway() {
 void ClientCore::tell_gateway() {
   if (gateway_ == 0) return port_.on_gateway({});
   const auto& session = links_.at(gateway_).session;
-  port_.on_gateway({session.node(), session.longest()});
+  port_.on_gateway({session.node(), session.longest(), session.has_subscriptions()});
 }
 
 /// Without a node to talk to, one address after the other is tried, and those before go on for a while.

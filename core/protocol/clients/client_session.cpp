@@ -1,4 +1,5 @@
 #include "core/protocol/clients/client_session.hpp"
+#include "core/base/hash.hpp"
 
 #include <utility>
 
@@ -78,6 +79,8 @@ void ClientSession::on_hello(Time now, std::string_view body) {
   if (h->longest_message > 0) longest_ = h->longest_message;
   has_store_ = offers_store(h->self.types);
   takes_keys_and_queries_ = knows_keys_and_views(h->self.types);
+  confirms_publications_ = offers(h->self.types, hash64(kConfirmsOffer));
+  has_subscriptions_ = !subscription_offers(h->self.types).empty();
   reports_losses_ = h->reports_losses;
   SessionLimits limits;
   limits.ring_bytes = kLargest;

@@ -57,6 +57,9 @@ class ClientSession {
   /// Some of its cluster's children may be durable.
   bool has_store() const { return has_store_; }
   bool takes_keys_and_queries() const { return takes_keys_and_queries_; }
+  bool confirms_publications() const { return confirms_publications_; }
+  /// Durable ones.
+  bool has_subscriptions() const { return has_subscriptions_; }
   /// The node sends a TopicGap for each loss, and takes the verb `missed`.
   bool reports_losses() const { return reports_losses_; }
 
@@ -101,6 +104,8 @@ class ClientSession {
   std::uint64_t longest_ = ~std::uint64_t{0};
   bool has_store_ = false;
   bool takes_keys_and_queries_ = false;
+  bool confirms_publications_ = false;
+  bool has_subscriptions_ = false;
   bool reports_losses_ = false;
   bool leaving_ = false;
   Time hello_due_{};

@@ -35,6 +35,7 @@ void ClusterWiring::on_member_up(NodeId node) {
   hub_.ctx.emit(effect::Subscribe{record.pub});
   hub_.registry_sync.on_member_up(node);
   hub_.quorum.on_member_up(node);
+  hub_.topics.gaps().on_member_up(node);
   hub_.activations.leases().on_member_up(node);
   if (hub_.durables.on()) hub_.ctx.emit(effect::MemberOffers{node, record.types});
   hub_.own.settlement.note_change();
@@ -129,6 +130,7 @@ void ClusterWiring::on_client_request(std::uint64_t client, const PrincipalPtr& 
   const bool explains = query.verb.starts_with(kExplain);
   if (explains || query.verb == "moves" || query.verb == "apply-files" || query.verb == "store-upgrade")
     query.report = make_report(hub_, explains ? query.verb.substr(kExplain.size()) : std::string());
+  if (query.verb == "topics" || query.verb == "inspect-child") query.report = make_topic_report(hub_, query);
   hub_.ctx.emit(std::move(query));
 }
 

@@ -42,7 +42,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       calls(ctx, registry, links, membership, supervisor, placement, durables, activations),
       data_path(ctx, links, calls),
       store_poll(ctx, registry, membership, placement, durables, activations, calls),
-      topics(ctx, links, membership, supervisor),
+      topics(ctx, links, membership, supervisor, calls, placement.facts().partitions()),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),
       families(ctx, registry, requests, durables),
@@ -52,6 +52,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
   registry.tell_places(balancer.on());
   membership.declare(declarations.for_hello());
   calls.set_replay([this](const CallRequest& call) { return topics.history().replay(call, membership); });
+  calls.set_confirm(std::bind_front(&CopySender::confirm, &topics.copies()));
   calls.prefer_local(!strategies.redundancy->one_active());
 }
 

@@ -3,10 +3,16 @@
 #include <algorithm>
 
 #include "core/base/hash.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
 namespace {
+
+struct InspectArgs {
+  std::string id{};
+  PROCESSHUB_FIELDS(id)
+};
 
 std::vector<std::string> names_of(const auto& nodes) {
   std::vector<std::string> out;
@@ -96,6 +102,20 @@ void measure(Parts& hub) {
   m.workflows_blocked = hub.store_poll.blocked_workflows().count();
   m.views_outdated = hub.store_poll.views().count();
   m.statics_differ = hub.statics.changes().count();
+  m.topic_bytes_for_peers = hub.topics.sender().waiting_bytes();
+  m.topic_bytes_for_clients = hub.topics.clients().waiting_bytes();
+  hub.ctx.meters.publications_refused = hub.topics.sender().gate().refused();
+}
+
+std::shared_ptr<const Report> make_topic_report(Parts& hub, const effect::AdminQuery& query) {
+  auto out = std::make_shared<Report>();
+  if (query.verb == "topics") {
+    out->topics = hub.topics.listeners().of_node(query.args);
+  } else if (const auto args = decode<InspectArgs>(query.args)) {
+    if (const auto* child = hub.registry.winner(args->id))
+      out->topics = hub.topics.listeners().of_child(child->uid, args->id);
+  }
+  return out;
 }
 
 bool take_census(Parts& hub) {
@@ -139,6 +159,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.durables.list(out->concerns);
   hub.activations.list(out->concerns);
   hub.store_poll.list(out->concerns);
+  hub.topics.gaps().list(out->concerns);
   out->entities = report_entities(hub);
   StaticChildren::list(out->file_changes, out->concerns);
   if (!child.empty()) out->child = report_child(hub, child);

@@ -16,5 +16,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child,
 void measure(Parts& hub);
 /// Counts a slice of the children for the `inspect` requests that wait. True: there is more to count.
 bool take_census(Parts& hub);
+/// For the verbs `topics` and `inspect-child`. It has only Report::topics.
+std::shared_ptr<const Report> make_topic_report(Parts& hub, const effect::AdminQuery& query);
 
 }  // namespace processhub::protocol

@@ -54,6 +54,9 @@ class CallRouter {
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
   void set_replay(std::function<ReplayOutcome(const CallRequest&)> replay) { replay_ = std::move(replay); }
+  /// It gets each call ph.publish, and ends it with end_call().
+  void set_confirm(std::function<void(CallRequest&&, Time until)> confirm) { confirm_ = std::move(confirm); }
+  void end_call(const ReplyRef& to, Result<Bytes>&& result) { ends_.end(to, std::move(result)); }
   const Sends& sends() const { return sends_; }
   OpenCalls& open_calls() { return calls_; }
   Queries& queries() { return queries_; }
@@ -76,7 +79,11 @@ class CallRouter {
   void on_stored(const store::Send& send, const store::Send::Answer& answer);
   /// `then` is called once, perhaps at once.
   void call_entity(std::string_view message, const std::string& id, Time deadline,
-                   std::function<void(Result<Bytes>)> then);
+                   std::function<void(Result<Bytes>)> then) {
+    call_own({{std::string(message)}, ctx_.self(), 0, id}, deadline, std::move(then));
+  }
+  /// The same for any call of the core itself. It keeps its number if it has one.
+  void call_own(CallRequest&& request, Time deadline, std::function<void(Result<Bytes>)> then);
   /// Messages a worker here did not get to: they are before all that wait. `removed`: the child will not run
   /// again.
   void reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed);
@@ -148,6 +155,7 @@ class CallRouter {
   Sends sends_{ctx_, ends_};
   Queries queries_;
   std::function<ReplayOutcome(const CallRequest&)> replay_{};
+  std::function<void(CallRequest&&, Time)> confirm_{};
   std::set<std::string> closed_{};  ///< ids whose direct way is closed
 };
 

@@ -1,5 +1,5 @@
-// What CallRouter does for entities, and for the library's own messages: sends, keyed calls, queries and
-// replays.
+// What CallRouter does for entities, and for the library's own messages: sends, confirmed publications, keyed
+// calls, queries and replays.
 #include <utility>
 
 #include "core/protocol/messaging/call_router.hpp"
@@ -13,9 +13,14 @@ bool CallRouter::route_own_message(CallRequest& request, Time until) {
     return route_doorbell(std::move(request)), true;
   if (request.kind() == MessageKind::find) return route_find(request, until), true;
   if (request.kind() == MessageKind::replay) return route_replay(request, until), true;
-  if (request.kind() != MessageKind::send) return false;
+  if (request.kind() != MessageKind::send && request.kind() != MessageKind::publish) return false;
   calls_.give_up_retries(CallToken(request.token));
-  sends_.store(request, until);
+  if (request.kind() == MessageKind::send)
+    sends_.store(request, until);
+  else if (request.token != 0 && request.origin == ctx_.self())
+    confirm_(std::move(request), until);
+  else
+    ends_.fail(request, ErrorCode::invalid, "publish: the request is malformed");
   return true;
 }
 
@@ -39,6 +44,8 @@ Result<void> CallRouter::check_key(const CallRequest& request) {
   if (!is_well_formed(request.key.get(), request.kind()))
     return {ErrorCode::invalid, "the request with an idempotency key is malformed"};
   if (auto knows = check_knows_keys_and_views(request.origin, request); !knows) return knows;
+  // Each of its copies is checked as a send.
+  if (request.kind() == MessageKind::publish) return check_idempotency_key(request.key->key);
   if (request.token == 0 || request.to || !request.number)
     return {ErrorCode::invalid, "an idempotency key is only for a call or send to the active instance"};
   const auto* child = registry_.winner(request.id);
@@ -138,11 +145,10 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
   return true;
 }
 
-void CallRouter::call_entity(std::string_view message, const std::string& id, Time deadline,
-                             std::function<void(Result<Bytes>)> then) {
-  const auto token = calls_.open_own(id, deadline, std::make_shared<CallTo>(std::move(then)));
-  CallRequest request{{std::string(message)}, ctx_.self(), token.value(), id, deadline - ctx_.now};
-  number_call(request);
+void CallRouter::call_own(CallRequest&& request, Time deadline, std::function<void(Result<Bytes>)> then) {
+  request.token = calls_.open_own(request.id, deadline, std::make_shared<CallTo>(std::move(then))).value();
+  request.timeout = deadline - ctx_.now;
+  if (!request.number) number_call(request);
   route(std::move(request), deadline);
 }
 

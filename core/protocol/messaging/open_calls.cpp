@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "core/api/overload.hpp"
+#include "core/api/publishing.hpp"
 #include "core/api/views.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
@@ -18,6 +19,7 @@ namespace {
 constexpr Duration kAdoptionAhead = std::chrono::milliseconds(10);
 
 std::string timeout_text(CallToken token, const OpenCall& call) {
+  if (call.id.starts_with(kPublishId)) return "the publication was not confirmed in time";
   if (token.kind() != CallToken::Kind::direct) return "no answer from '" + call.id + "' in time";
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(call.deadline - call.since);
   return "child '" + call.id + "' did not answer within " + std::to_string(timeout.count()) + " ms";
@@ -243,7 +245,8 @@ void OpenCalls::expire(const std::string& silence) {
       const CallToken token(value);
       const auto* call = table_.find(token);
       if (call == nullptr) continue;
-      if (!call->id.starts_with(find_id({})) && timeouts_.note(call->id, ctx_.now))
+      if (!call->id.starts_with(find_id({})) && !call->id.starts_with(kPublishId) &&
+          timeouts_.note(call->id, ctx_.now))
         ctx_.note(LogPart::workers, LogLevel::warn, "calls time out repeatedly", call->id);
       auto why = timeout_text(token, *call);
       if (!silence.empty() && may_be_durable(call->id)) why += ", " + silence;

@@ -46,6 +46,8 @@ Result<void> ClientFeeds::count_missed(std::uint64_t client, const AdminRequest&
   if (!args) return args.error();
   if (auto may = links_.authorize_subscription(client, {}); !may) return may;
   meter_.count(LossPlace::client, args->count, links_.name_of(client));
+  for (const auto& pattern : tree_.patterns_of({SubscriberKind::client, client}))
+    tree_.count_dropped_on(pattern, args->count);
   return {};
 }
 
@@ -80,6 +82,7 @@ Outbox& ClientFeeds::outbox_of(std::uint64_t client) {
   std::uint64_t dropped = 0;
   feed.outbox.make_room(ctx_.config.link_ring_bytes, [&](const TopicMessage& publication) {
     feed.repeats.drop(publication);
+    tree_.count_dropped({SubscriberKind::client, client}, publication.topic);
     ++dropped;
   });
   if (dropped != 0) meter_.count(LossPlace::client, dropped, links_.name_of(client));
@@ -106,6 +109,17 @@ void ClientFeeds::tick() {
   if (budget > 0) catch_ups_.erase(first);
 }
 
+std::uint64_t ClientFeeds::waiting_bytes(std::uint64_t client) const {
+  const auto feed = feeds_.find(client);
+  return feed != feeds_.end() ? feed->second.outbox.bytes() : 0;
+}
+
+std::uint64_t ClientFeeds::waiting_bytes() const {
+  std::uint64_t sum = 0;
+  for (const auto client : busy_) sum += waiting_bytes(client);
+  return sum;
+}
+
 // -- out of it
 
 void ClientFeeds::flush_busy() {
@@ -127,6 +141,7 @@ void ClientFeeds::fill_session(std::uint64_t client, Feed& feed) {
         ctx_.tap->note({Hop::sent, "topic", {}, {}, item->message, item->topic, 0, item->body});
       put_news(scratch_, *item, item->publisher, item->missed + feed.repeats.take_repeat(*item));
       session.feed(message_kind<TopicNews>(), scratch_);
+      ++ctx_.meters.publications_to_clients;
     } else if (links_.asks_for_losses(client)) {
       put_gap(scratch_, *entry.gap);
       session.feed(message_kind<TopicReplay>(), scratch_);

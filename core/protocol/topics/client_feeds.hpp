@@ -29,6 +29,9 @@ class ClientFeeds {
   void flush() {
     if (!busy_.empty()) flush_busy();
   }
+  /// In the outbox of one client, or of all.
+  std::uint64_t waiting_bytes(std::uint64_t client) const;
+  std::uint64_t waiting_bytes() const;
   void tick();
   Time next_deadline() const { return catch_ups_.empty() ? kNever : Time::zero(); }
 

@@ -21,6 +21,8 @@ constexpr std::array<Words, kLossPlaces> kWords{{
     {"for the program's subscription to", "its handler is too slow", "its handler is too slow"},
     {"for the client", "it reads too slowly", "it has come from another node"},
     {"for an event stream of", "it reads too slowly", "it has come from another node"},
+    {"for the durable receiver", "the store has not taken it, or the publisher's node lacks the subscription",
+     ""},
 }};
 
 }  // namespace
@@ -46,9 +48,9 @@ void LossMeter::count(LossPlace place, const Missed& loss, std::string_view who)
 
 void LossMeter::log(LossPlace place, Unlogged& losses) {
   const auto& words = kWords.at(static_cast<std::size_t>(place));
-  const auto part = place == LossPlace::link     ? LogPart::links
-                    : place == LossPlace::worker ? LogPart::workers
-                                                 : LogPart::clients;
+  const auto part = place == LossPlace::link                                  ? LogPart::links
+                    : place == LossPlace::worker || place == LossPlace::store ? LogPart::workers
+                                                                              : LogPart::clients;
   if (losses.count != 0)
     ctx_.log(part, LogLevel::warn,
              fmt::format("{} publications were lost, the first {} {}: {}", losses.count, words.who,

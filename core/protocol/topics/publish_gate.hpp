@@ -24,12 +24,16 @@ class PublishGate {
     const auto now = state();
     if (now == State::closed) return {ErrorCode::stopped, "the hub is leaving its cluster"};
     if (now == State::open || !reliable) return {};
+    refused_.fetch_add(1, std::memory_order_relaxed);
     return {ErrorCode::overloaded,
             "another node receives publications too slowly: a quarter of topic_buffer_bytes waits for it"};
   }
+  /// Because a peer was behind.
+  std::uint64_t refused() const { return refused_.load(std::memory_order_relaxed); }
 
  private:
   std::atomic<State> state_{State::open};
+  mutable std::atomic<std::uint64_t> refused_{0};
 };
 
 }  // namespace processhub::protocol

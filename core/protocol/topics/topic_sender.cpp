@@ -177,6 +177,13 @@ void TopicSender::tell_mark(NodeId peer) {
   if (has_published()) links_.send(peer, Lane::control, TopicMark{reliable_, lossy_});
 }
 
+std::uint64_t TopicSender::waiting_bytes() const {
+  std::uint64_t most = 0;
+  for (const auto& [peer, feed] : feeds_)
+    if (feed) most = std::max(most, feed->outbox.bytes());
+  return most;
+}
+
 bool TopicSender::is_sending() const {
   return std::ranges::any_of(busy_,
                              [this](const auto& busy) { return is_responsive(busy.first, *busy.second); });

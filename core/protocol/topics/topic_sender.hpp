@@ -26,6 +26,8 @@ class TopicSender {
     if (!busy_.empty()) flush_busy();
   }
   const PublishGate& gate() const { return gate_; }
+  /// Of the fullest outbox, because the outboxes share their publications.
+  std::uint64_t waiting_bytes() const;
 
   void on(NodeId from, const TopicAsk& ask);
   void on_session_up(NodeId peer);

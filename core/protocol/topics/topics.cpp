@@ -6,13 +6,17 @@
 
 namespace processhub::protocol {
 
-Topics::Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor)
+Topics::Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor,
+               CallRouter& calls, const PartitionOwners& partitions)
     : ctx_(context),
       links_(links),
       receiver_(context, links, meter_, std::bind_front(&Topics::deliver, this),
                 std::bind_front(&Topics::lose, this)),
       sender_(context, links, membership, history_.own()),
-      workers_({context, links, membership, supervisor, tree_, receiver_, history_, meter_}) {}
+      workers_({context, links, membership, supervisor, tree_, receiver_, history_, meter_}),
+      gaps_(context, subscriptions_, membership, partitions, meter_),
+      copies_({context, membership, calls, subscriptions_, gaps_, sender_.gate(), meter_},
+              [this](event::PublishTopic&& confirmed) { on(std::move(confirmed)); }) {}
 
 // -- requests
 
@@ -21,13 +25,15 @@ void Topics::on(event::PublishTopic&& e) {
     ctx_.log(LogPart::clients, LogLevel::warn, done.error().message);
 }
 
-Result<void> Topics::publish(event::PublishTopic&& e) {
+Result<void> Topics::publish(event::PublishTopic&& e, const CallerPtr& caller) {
   if (auto good = check_publication(e.topic, e.message, e.body); !good) return good;
+  if (e.copies) copies_.send(*e.copies, caller);
+  ++ctx_.meters.publications;
   auto news = sender_.number(std::move(e));
   receiver_.on_own(news);
   if (!news.reliable) history_.note_lossy(ctx_.self(), news);
   const auto publication = NumberedTopic::of(std::move(news), ctx_.self(), ctx_.now);
-  fan_out(tree_.match(publication->topic), publication);
+  fan_out(tree_.match_delivery(publication->topic), publication);
   sender_.send(publication);
   return {};
 }
@@ -40,6 +46,11 @@ void Topics::on(const event::UnsubscribeTopic& e) {
   if (e.kind == SubscriberKind::worker) return workers_.on(e);
   if (e.pattern.empty()) return tree_.remove_all({e.kind, e.key});
   tree_.remove({e.kind, e.key}, e.pattern);
+}
+
+void Topics::on(const event::PublicationsDropped& e) {
+  meter_.count(e.place, e.count, e.subscriber);
+  tree_.count_dropped_on(e.subscriber, e.count);
 }
 
 bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
@@ -60,14 +71,24 @@ Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& reque
   if (!args) return args.error();
   if (auto may = links_.clients().authorize(client, MessageVerb::publish, args->topic, args->message); !may)
     return may;
-  return publish({std::move(args->topic), std::move(args->message), std::move(args->body), args->reliable});
+  if (auto good = check_topic(args->topic); !good) return good;
+  auto copies = subscriptions_.copies_of(args->topic, args->message, args->body,
+                                         processhub::detail::LabelledBody::of_encoded(args->labelled));
+  if (!copies) {  // the C++ client does not wait for the answer
+    copies_.lose(args->topic, args->message, copies.error());
+    return copies.error();
+  }
+  return publish({std::move(args->topic), std::move(args->message), std::move(args->body), args->reliable,
+                  std::move(*copies)},
+                 links_.clients().caller_of(client));
 }
 
 // -- fan-out
 
 void Topics::deliver(NodeId publisher, TopicNews&& news) {
+  gaps_.count_unsent(publisher, news);
   if (!news.reliable) history_.note_lossy(publisher, news);
-  const auto subscribers = tree_.match(news.topic);
+  const auto subscribers = tree_.match_delivery(news.topic);
   receiver_.check_number(publisher, news, !subscribers.empty());
   if (subscribers.empty() && !news.reliable) return;
   const auto publication = NumberedTopic::of(std::move(news), publisher, ctx_.now);
@@ -104,6 +125,7 @@ void Topics::lose(const TopicGap& gap) {
       for (const auto& subscriber : tree_.subscribers()) counts[subscriber].push_back(count);
       continue;
     }
+    tree_.count_lost(count.topic, count.count);
     const auto subscribers = tree_.match(count.topic);
     for (const auto& subscriber : subscribers) counts[subscriber].push_back(count);
     if (!subscribers.empty())
@@ -143,6 +165,7 @@ void Topics::tick() {
   receiver_.tick();
   workers_.tick();
   clients_.tick();
+  copies_.tick();
   meter_.tick();
 }
 

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "core/protocol/topics/client_feeds.hpp"
+#include "core/protocol/topics/copy_sender.hpp"
+#include "core/protocol/topics/listeners.hpp"
 #include "core/protocol/topics/loss_meter.hpp"
 #include "core/protocol/topics/topic_sender.hpp"
 #include "core/protocol/topics/worker_cursors.hpp"
@@ -11,30 +13,34 @@ namespace processhub::protocol {
 
 class Topics {
  public:
-  Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor);
+  Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor,
+         CallRouter& calls, const PartitionOwners& partitions);
 
   TopicSender& sender() { return sender_; }
   TopicReceiver& receiver() { return receiver_; }
   TopicHistory& history() { return history_; }
   WorkerCursors& workers() { return workers_; }
   ClientFeeds& clients() { return clients_; }
+  SubscriptionGaps& gaps() { return gaps_; }
+  CopySender& copies() { return copies_; }
+  Listeners listeners() const { return {tree_, workers_, clients_, subscriptions_}; }
 
   void on(event::PublishTopic&& publish);
   void on(const event::SubscribeTopic& subscribe);
   void on(const event::UnsubscribeTopic& unsubscribe);
-  void on(const event::PublicationsDropped& e) { meter_.count(e.place, e.count, e.subscriber); }
+  void on(const event::PublicationsDropped& dropped);
   /// False: its verb does not concern topics.
   bool on_client(std::uint64_t client, AdminRequest& request);
 
   void on_left(NodeId peer);
-  void on_end() { workers_.on_end(), meter_.flush(); }
+  void on_end() { workers_.on_end(), copies_.on_end(), meter_.flush(); }
   void purge();
   void flush() { sender_.flush(), clients_.flush(); }
   void tick();
   Time next_deadline() const;
 
  private:
-  Result<void> publish(event::PublishTopic&& publish);
+  Result<void> publish(event::PublishTopic&& publish, const CallerPtr& caller = nullptr);
   Result<void> on_client_publish(std::uint64_t client, AdminRequest& request);
   void deliver(NodeId publisher, TopicNews&& news);
   void fan_out(const std::set<Subscriber>& subscribers, const std::shared_ptr<NumberedTopic>& publication);
@@ -50,6 +56,9 @@ class Topics {
   TopicSender sender_;
   WorkerCursors workers_;
   ClientFeeds clients_{ctx_, links_.clients(), tree_, receiver_, history_, meter_};
+  const Subscriptions subscriptions_{ctx_.config.subscriptions};
+  SubscriptionGaps gaps_;
+  CopySender copies_;
   Losses repeats_{};  ///< of the links, for `missed` of the next publication
 };
 

@@ -64,6 +64,8 @@ class WorkerCursor {
   /// The next reports, as messages. None while earlier ones are in the mailbox, so they need no room there.
   std::vector<PostedMessage> take_reports();
 
+  /// Of the publications that it holds.
+  std::uint64_t bytes() const { return bytes_; }
   /// A copy, because the worker may go on here after all.
   CursorPlace place() const;
   /// It keeps the publications that it holds behind that place.

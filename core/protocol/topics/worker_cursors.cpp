@@ -140,6 +140,23 @@ void WorkerCursors::on(const event::UnsubscribeTopic& e) {
   tree_.remove(subscription->subscriber(), e.pattern);
 }
 
+std::vector<std::string> WorkerCursors::patterns_of(const Uid& uid) const {
+  std::vector<std::string> patterns;
+  const auto key = keys_.find(uid);
+  if (key == keys_.end()) return patterns;
+  const auto& subscription = subscriptions_.at(key->second);
+  for (const auto& pattern : tree_.patterns_of(subscription.subscriber()))
+    if (!subscription.inherited.contains(pattern)) patterns.push_back(pattern);
+  return patterns;
+}
+
+void WorkerCursors::add_to_report(std::uint64_t key, PatternReport& report) const {
+  const auto& subscription = subscriptions_.at(key);
+  ++report.workers;
+  report.waiting_bytes += subscription.cursor.bytes();
+  if (subscription.serial != 0) report.serials.push_back(subscription.serial);
+}
+
 // -- the life of a worker
 
 void WorkerCursors::on_worker_up(std::uint64_t serial) {
@@ -235,6 +252,7 @@ void WorkerCursors::deliver(Subscription& subscription, const TopicLog::Item& pu
 
 void WorkerCursors::drop(Subscription& subscription, const TopicMessage& publication) {
   subscription.cursor.losses().drop(publication);
+  tree_.count_dropped(subscription.subscriber(), publication.topic);
   meter_.count(LossPlace::worker, 1, name_of(subscription.uid));
   schedule_reports(subscription);
 }

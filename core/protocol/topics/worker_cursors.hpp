@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/protocol/children/supervisor.hpp"
+#include "core/protocol/report.hpp"
 #include "core/protocol/topics/inherited_patterns.hpp"
 #include "core/protocol/topics/place_transfers.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
@@ -31,6 +32,10 @@ class WorkerCursors {
   // -- `key` is that of a worker in the tree
   void offer(std::uint64_t key, const TopicLog::Item& publication);
   void offer(std::uint64_t key, const TopicGap& gap);
+  void add_to_report(std::uint64_t key, PatternReport& report) const;
+
+  /// To which the child's present worker has subscribed.
+  std::vector<std::string> patterns_of(const Uid& uid) const;
 
   // -- workers
   void on(const event::SubscribeTopic& subscribe);

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/publishing.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
@@ -143,13 +144,6 @@ struct SubscribeArgs {
 struct Subscribed {
   bool changes = false;  ///< from now on they are enough
   PROCESSHUB_FIELDS(changes)
-};
-struct PublishArgs {
-  std::string topic{};
-  std::string message{};
-  Bytes body{};
-  bool reliable = false;
-  PROCESSHUB_FIELDS(topic, message, body, reliable)
 };
 /// The publications that a client has dropped itself.
 struct MissedArgs {

@@ -18,6 +18,9 @@ std::uint64_t offer_of(std::string_view text) {
   return hash64(std::string(kStoreOffer) + " " + std::string(text));
 }
 
+constexpr std::uint64_t kSubscriptionBits = 0xFFFF'FFFF;
+std::uint64_t first_subscription_offer() { return hash64("a subscription") & ~kSubscriptionBits; }
+
 }  // namespace
 
 std::vector<std::uint64_t> store_offers(std::string_view id) {
@@ -44,9 +47,22 @@ std::uint64_t expiry_offer(const std::string& type, std::chrono::milliseconds af
   return hash64(type + " expires after " + std::to_string(after.count()));
 }
 
-OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store) {
+std::uint64_t subscription_offer(const Subscriptions::Rule& rule) {
+  return first_subscription_offer() | (rule.hash() & kSubscriptionBits);
+}
+
+std::span<const std::uint64_t> subscription_offers(const OfferedTypes& types) {
+  if (!types) return {};
+  const auto first = first_subscription_offer();
+  return {std::ranges::lower_bound(*types, first),
+          std::ranges::upper_bound(*types, first | kSubscriptionBits)};
+}
+
+OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store,
+                       const Subscriptions& subscriptions) {
   auto out = store_offers(store);
-  out.push_back(hash64(kKeysAndViewsOffer));
+  out.insert(out.end(), {hash64(kKeysAndViewsOffer), hash64(kConfirmsOffer)});
+  for (const auto& rule : subscriptions.rules()) out.push_back(subscription_offer(rule));
   if (!store.empty()) out.insert(out.end(), {hash64(kFormat2Offer), hash64(kFormat3Offer)});
   for (const auto& name : types.names()) {
     out.push_back(hash64(name));

@@ -6,11 +6,13 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/api/entity_declarations.hpp"
+#include "core/api/subscriptions.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/worker.hpp"
 
@@ -25,6 +27,8 @@ inline constexpr std::string_view kFormat3Offer = "store format 3";
 /// Likewise for a node that knows the messages ph.keyed, ph.find and ph.replay and the extension of a call,
 /// and checks who sends them.
 inline constexpr std::string_view kKeysAndViewsOffer = "keys and views";
+/// Likewise for a node that knows the message ph.publish.
+inline constexpr std::string_view kConfirmsOffer = "confirmed publications";
 
 /// What a node says of one of its worker types.
 enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view, workflow };
@@ -43,6 +47,10 @@ std::uint64_t workflow_offer(const std::string& type, std::uint32_t version);
 
 /// A node offers this for each entity type with expire_after.
 std::uint64_t expiry_offer(const std::string& type, std::chrono::milliseconds after);
+
+/// For each durable subscription. All such offers lie in one range, so that a node recognizes those that it
+/// lacks.
+std::uint64_t subscription_offer(const Subscriptions::Rule& rule);
 
 enum class EntityKind : std::uint8_t { none, in_memory, durable };
 
@@ -70,7 +78,10 @@ Error refusal_by_older_node(NodeId node, bool has_key);
 /// What a node with this store offers beside its types.
 std::vector<std::uint64_t> store_offers(std::string_view id);
 /// All that a node offers. Without a store its entities are not durable.
-OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store);
+OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store,
+                       const Subscriptions& subscriptions);
+/// Those among `types` that are a subscription_offer().
+std::span<const std::uint64_t> subscription_offers(const OfferedTypes& types);
 /// False if nothing is said of it.
 inline bool offers(const OfferedTypes& types, std::uint64_t offer) {
   return types && std::binary_search(types->begin(), types->end(), offer);

@@ -53,8 +53,12 @@
 //   hot       watcher, by="cpu", most=100     {"window_ms","children":[usage],"types":[usage]}; closes it
 //   slow      -                               [{"child","type","message","ago_ms","total_ms","mailbox_ms"?,
 //                                             "handler_ms","store_ms"?,"error"?,"trace"?}]
-//   inspect-child  id                         {"id","type","node","activity","mailbox","running"?,"timers"}
-//                                             of a worker of the asked node, at once
+//   inspect-child  id                         {"id","type","node","activity","mailbox","running"?,"timers",
+//                                             "subscriptions","durable_subscriptions"} of a worker of the
+//                                             asked node, at once
+//   topics    pattern=">", most=100           {"patterns":[{"pattern","workers","programs","clients",
+//                                             "delivered","missed","waiting_bytes"}],"more",
+//                                             "durable_subscriptions":[{"name","topic","message","to"}]}
 //   inspect-state  id, stored=false           {"state"?,"state_hex"?,"state_error"?,"state_bytes",
 //                                             "state_from","reminders"}, after the worker's next turn
 //   freeze, unfreeze  -                       nil; no child moves or is taken over, on any node
@@ -170,6 +174,8 @@ class AdminHub : public HubPort {
   // Null in tests that have no workers.
   virtual const WorkerTypes* worker_types() const { return nullptr; }
   virtual const WorkerHost* workers() const { return nullptr; }
+  /// For a subscription of the program or the gateway.
+  virtual std::uint64_t waiting_bytes(SubscriptionId /*id*/) const { return 0; }
   /// For `doctor`: those of the parts around the node, such as the gateway.
   virtual std::vector<protocol::Concern> concerns() const { return {}; }
   virtual std::vector<RecentFailures> recent_failures() const { return {}; }

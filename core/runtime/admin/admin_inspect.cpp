@@ -1,8 +1,9 @@
-// The verbs behind `hubctl inspect`. What a worker is doing is read from outside its turns, so that it works
-// while a handler hangs. Its state needs a turn, or comes from the store.
+// The verbs behind `hubctl inspect` and `hubctl topics`. What a worker is doing is read from outside its
+// turns, so that it works while a handler hangs. Its state needs a turn, or comes from the store.
 #include <algorithm>
 
 #include "core/api/schemas.hpp"
+#include "core/api/sending.hpp"
 #include "core/base/hex.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
@@ -13,7 +14,7 @@ namespace processhub::runtime::insight {
 namespace {
 
 constexpr std::size_t kLargestShownState = 1U << 20;
-constexpr std::size_t kMostListed = 100;  // timers, reminders, and waiting handlers
+constexpr std::size_t kMostListed = 100;  // timers, reminders, subscriptions, and waiting handlers
 
 /// Takes the id, and writes the request to the audit log.
 std::string audited_id(AdminAsked& r, std::string_view verb) {
@@ -102,6 +103,25 @@ void answer_from_store(const AdminAsked& r, const std::string& id) {
   r.hub.store()->ask(store::Read{id, 1}, show);
 }
 
+Json durable_subscriptions_json(const protocol::TopicReport& topics) {
+  auto out = Json::array();
+  for (const auto& [name, topic, message, to] : topics.durable)
+    out.push_back({{"name", name}, {"topic", topic}, {"message", message}, {"to", to}});
+  return out;
+}
+
+/// A mailbox counts as a whole, with its other messages.
+std::uint64_t waiting_bytes_of(const protocol::PatternReport& pattern, const AdminHub& hub) {
+  auto bytes = pattern.waiting_bytes;
+  for (const auto id : pattern.programs) bytes += hub.waiting_bytes(id);
+  if (hub.workers() == nullptr) return bytes;
+  for (const auto serial : pattern.serials) {
+    const auto shard = hub.workers()->engine().table().lock(serial);
+    if (const auto* cell = shard->find(serial)) bytes += (*cell)->mailbox_bytes();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 void inspect_child(AdminAsked& r) {
@@ -121,7 +141,11 @@ void inspect_child(AdminAsked& r) {
            {"node", cell->node().name()},
            {"activity", activity},
            {"mailbox", mailbox},
-           {"timers", Json::array()}};
+           {"timers", Json::array()},
+           {"subscriptions", Json::array()},
+           {"durable_subscriptions", durable_subscriptions_json(r.report.topics)}};
+  for (const auto& one : r.report.topics.patterns)
+    if (out["subscriptions"].size() < kMostListed) out["subscriptions"].push_back(storable_text(one.pattern));
   if (running.place.name != nullptr) {
     out["running"] = {{"place", running.place.name}, {"ms", (boot_now() - running.since) / milliseconds(1)}};
     if (running.place.message != nullptr) out["running"]["message"] = *running.place.message;
@@ -133,6 +157,26 @@ void inspect_child(AdminAsked& r) {
   for (const auto& timer : r.hub.workers()->threads().timers_of(cell->serial()))
     if (timer.id < kStopCheck && out["timers"].size() < kMostListed)
       out["timers"].push_back({{"timer", timer.id}, {"due_in_ms", (timer.due - now) / milliseconds(1)}});
+  r.ok(out);
+}
+
+void topics(AdminAsked& r) {
+  const auto filter = r.args.text_or("pattern", ">");
+  static_cast<void>(r.args.count("most"));  // the core has applied both
+  r.args.done();
+  if (const auto good = check_topic_pattern(filter); !good) return r.fail(good.error());
+  const auto& report = r.report.topics;
+  Json out{{"patterns", Json::array()},
+           {"more", report.has_more},
+           {"durable_subscriptions", durable_subscriptions_json(report)}};
+  for (const auto& one : report.patterns)
+    out["patterns"].push_back({{"pattern", storable_text(one.pattern)},
+                               {"workers", one.workers},
+                               {"programs", one.programs.size()},
+                               {"clients", one.clients},
+                               {"delivered", one.delivered},
+                               {"missed", one.missed},
+                               {"waiting_bytes", waiting_bytes_of(one, r.hub)}});
   r.ok(out);
 }
 

@@ -107,6 +107,7 @@ void hot(AdminAsked& r);
 void slow(AdminAsked& r);
 void inspect_child(AdminAsked& r);
 void inspect_state(AdminAsked& r);
+void topics(AdminAsked& r);
 /// {"stuck_workers", "hosts"}
 Json troubles_of_workers(const AdminHub& hub);
 

@@ -39,6 +39,7 @@ class FairQueues {
     auto& queue = queues_[key];
     queue.entries.push_back({std::move(item), key, ++last_, bytes});
     queue.bytes += bytes;
+    bytes_ += bytes;
     if (queue.entries.size() == 1) list(queue);
   }
   /// Only if not empty().
@@ -49,6 +50,7 @@ class FairQueues {
     auto entry = std::move(queue.entries.front());
     queue.entries.pop_front();
     queue.bytes -= entry.bytes;
+    bytes_ -= entry.bytes;
     list(queue);
     return entry;
   }
@@ -67,10 +69,12 @@ class FairQueues {
     auto erased = queues_.extract(key);
     if (erased.empty()) return {};
     unlist(erased.mapped());
+    bytes_ -= erased.mapped().bytes;
     return std::move(erased.mapped().entries);
   }
 
   bool empty() const { return ready_.empty() && resting_.empty(); }
+  std::size_t bytes() const { return bytes_; }
   Load load(QueueKey key) const {
     const auto found = queues_.find(key);
     return found != queues_.end() ? Load{found->second.entries.size(), found->second.bytes} : Load{};
@@ -116,6 +120,7 @@ class FairQueues {
   std::map<std::uint64_t, Queue*> ready_{};
   std::map<std::uint64_t, Queue*> resting_{};  ///< they have had their turn in this round
   std::uint64_t last_ = 0;
+  std::size_t bytes_ = 0;
   Duration round_began_{};
   Duration most_used_{};
 };

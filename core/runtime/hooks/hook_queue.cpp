@@ -102,6 +102,17 @@ std::vector<TopicHandlers::Dropped> HookQueue::take_dropped() {
   return topics_.take_dropped();
 }
 
+std::uint64_t HookQueue::waiting_bytes(SubscriptionId id) const {
+  const LockGuard lock(mutex_);
+  const auto queue = topics_.queue_of(id);
+  return queue ? queues_.load(*queue).bytes : 0;
+}
+
+HookQueue::TopicLoad HookQueue::topic_load() const {
+  const LockGuard lock(mutex_);
+  return {delivered_, queues_.bytes() - queues_.load(kEvents).bytes};
+}
+
 // -- the hook thread
 
 void HookQueue::work(const std::function<void(const Item&)>& run) {
@@ -112,6 +123,9 @@ void HookQueue::work(const std::function<void(const Item&)>& run) {
     auto next = queues_.pop();
     if (queues_.load(next.queue).items == 0) push_reports(next.queue);
     running_ = next.number;
+    if (const auto* published = std::get_if<Published>(&next.item);
+        published != nullptr && !published->message->topic.empty())
+      ++delivered_;
     lock.unlock();
     const auto began = boot_now();
     run(std::exchange(next.item, {}));

@@ -64,6 +64,14 @@ class HookQueue {
   /// A loss before the publications reached this queue.
   void push_loss(SubscriptionId id, const Missed& loss);
   std::vector<TopicHandlers::Dropped> take_dropped();
+  /// In the queue of this subscription, which all those of the gateway share.
+  std::uint64_t waiting_bytes(SubscriptionId id) const;
+  struct TopicLoad {
+    std::uint64_t delivered = 0;
+    std::uint64_t waiting_bytes = 0;
+  };
+  /// Of all subscriptions.
+  TopicLoad topic_load() const;
 
   /// Runs each item without the lock. Returns when the queues are empty after stop().
   void work(const std::function<void(const Item&)>& run);
@@ -91,7 +99,8 @@ class HookQueue {
   std::condition_variable handled_{};
   FairQueues<Item> queues_ PH_GUARDED_BY(mutex_){};
   TopicHandlers topics_ PH_GUARDED_BY(mutex_){};
-  std::uint64_t running_ PH_GUARDED_BY(mutex_) = 0;  ///< the number of the item; 0: none
+  std::uint64_t running_ PH_GUARDED_BY(mutex_) = 0;    ///< the number of the item; 0: none
+  std::uint64_t delivered_ PH_GUARDED_BY(mutex_) = 0;  ///< publications
   bool stopping_ PH_GUARDED_BY(mutex_) = false;
 };
 

@@ -105,6 +105,8 @@ class HookRunner {
   void missed(SubscriptionId id, const Missed& loss) { queue_.push_loss(id, loss); }
   /// The publications that were dropped here since the last call.
   std::vector<TopicHandlers::Dropped> take_dropped() { return queue_.take_dropped(); }
+  std::uint64_t waiting_bytes(SubscriptionId id) const { return queue_.waiting_bytes(id); }
+  HookQueue::TopicLoad topic_load() const { return queue_.topic_load(); }
 
   /// Reports a handler that has been running for more than a second, and ends starts whose child_data
   /// handlers are over their deadline; called now and then by the loop.

@@ -22,7 +22,8 @@ struct HostFacilities {
         mailbox_limit(welcome.next<std::uint32_t>()),
         blocking_threads(welcome.next<std::uint32_t>()),
         blocking_queue(welcome.next<std::uint32_t>()),
-        blocking_watch(connection, welcome.flag() ? blocking_threads : 0) {}
+        blocking_watch(connection, welcome.flag() ? blocking_threads : 0),
+        stored_messages(read_stored_messages(welcome)) {}
 
   NodeConnection& node;
   HostPlatform& platform;
@@ -33,9 +34,14 @@ struct HostFacilities {
   const std::uint32_t blocking_threads;
   const std::uint32_t blocking_queue;
   BlockingWatch blocking_watch;
+  const std::vector<std::string> stored_messages;  ///< the names in the node's durable subscriptions
   std::atomic<std::uint64_t> blocking_jobs{0};
 
  private:
+  static std::vector<std::string> read_stored_messages(host::Frame& welcome) {
+    static_cast<void>(welcome.flag());  // takes_keys
+    return welcome.next<std::vector<std::string>>();
+  }
   static NodeId read_node(host::Frame& welcome) {
     const auto name = welcome.text();
     return NodeId::of(name, welcome.number());

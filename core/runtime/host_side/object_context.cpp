@@ -85,9 +85,10 @@ void ObjectContext::send_raw(std::string_view to, std::string_view message, Byte
             std::string_view(options.idempotency_key));
 }
 
-void ObjectContext::publish_raw(std::string_view topic, std::string_view message, Bytes body,
-                                PublishOptions options) {
-  ask<void>("publish", topic, message, host::Binary{body}, options.reliable);
+void ObjectContext::publish_typed(std::string_view topic, std::string_view message, Bytes body,
+                                  PublishOptions options, processhub::detail::LabelledBody labelled) {
+  const auto stored = std::ranges::count(host_.stored_messages, message) != 0 ? labelled.encode() : Bytes();
+  ask<void>("publish", topic, message, host::Binary{body}, options.reliable, host::Binary{stored});
 }
 
 void ObjectContext::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,

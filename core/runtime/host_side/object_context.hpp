@@ -48,7 +48,11 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   MonitorId monitor_children(std::function<void(const ChildNews&)> then) override;
   void unmonitor(MonitorId monitor) override;
   void publish_raw(std::string_view topic, std::string_view message, Bytes body,
-                   PublishOptions options) override;
+                   PublishOptions options) override {
+    publish_typed(topic, message, std::move(body), options, {});
+  }
+  void publish_typed(std::string_view topic, std::string_view message, Bytes body, PublishOptions options,
+                     processhub::detail::LabelledBody labelled) override;
   void subscribe(std::string_view pattern) override { ask<void>("subscribe", pattern); }
   void unsubscribe(std::string_view pattern) override { request("unsubscribe", pattern); }
   void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,

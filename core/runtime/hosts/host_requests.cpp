@@ -245,7 +245,10 @@ Bytes HostedWorker::Requests::publish(Frame& frame) {
   const auto topic = frame.text();
   const auto name = frame.text();
   Bytes body(frame.text());
-  cell_.publish_raw(topic, name, std::move(body), {frame.flag()});
+  const PublishOptions options{frame.flag()};
+  const Bytes labelled(frame.text());
+  cell_.publish_typed(topic, name, std::move(body), options,
+                      processhub::detail::LabelledBody::of_encoded(labelled));
   return {};
 }
 

@@ -32,7 +32,8 @@ HostSession::HostSession(Owner& owner, WorkerEngine& engine, OnNotice on_notice,
   const auto& limits = engine.limits();
   host::append_frame(connection_->out(), "welcome", engine.hub_id(), engine.self().name(),
                      engine.self().incarnation(), limits.mailbox_limit, limits.blocking_threads,
-                     limits.blocking_queue, /*takes_blocked*/ true, /*takes_keys*/ true);
+                     limits.blocking_queue, /*takes_blocked*/ true, /*takes_keys*/ true,
+                     engine.subscriptions().messages());
 }
 
 std::uint64_t HostSession::add_object(const WorkerCell& cell) {

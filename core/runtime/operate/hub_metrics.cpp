@@ -190,16 +190,6 @@ void add_drops(Builder& b, const MetricSources& from) {
   for (const auto count : from.meters.core.dead_letters.counts) at_core += count;
   add_codes(b, "reason", from.meters.core.dead_letters);
   b.add("reason", "worker", stats.dead_letters - at_core);
-  const auto add_places = [&](const auto& counts) {
-    for (std::size_t place = 0; place < kLossPlaces; ++place)
-      b.add("where", std::string(to_string(static_cast<LossPlace>(place))), counts.at(place));
-  };
-  b.begin(MetricKind::counter, "topic_missed_total",
-          "Publications that were lost on their way to this node, or for one of its subscribers");
-  add_places(from.meters.core.publications_missed);
-  b.begin(MetricKind::counter, "topic_gaps_total",
-          "Times that an unknown number of publications may have been lost, as at a takeover");
-  add_places(from.meters.core.topic_gaps);
   b.begin(MetricKind::counter, "drops_total",
           "Dropped items; send_refused: a connected peer does not read; bad_frame: "
           "malformed or for another hub");
@@ -340,6 +330,33 @@ void add_store(Builder& b, const MetricSources& from) {
             from.meters.core.displaced);
 }
 
+void add_topics(Builder& b, const MetricSources& from) {
+  const auto& core = from.meters.core;
+  b.counter("topic_published_total", "Publications that this node has accepted", core.publications);
+  b.counter("topic_refused_total",
+            "Reliable publications that this node has refused because a peer was behind",
+            core.publications_refused);
+  b.counter("topic_delivered_total",
+            "Publications that this node has given to a handler or a client, once for each subscriber",
+            from.workers.publications + from.program_topics.delivered + core.publications_to_clients);
+  b.begin(MetricKind::gauge, "topic_waiting_bytes",
+          "Publications that wait for the slowest peer, for the program and the gateway, and for clients");
+  b.add("where", "link", core.now.topic_bytes_for_peers);
+  b.add("where", "program", from.program_topics.waiting_bytes);
+  b.add("where", "client", core.now.topic_bytes_for_clients);
+  const auto add_places = [&](const auto& counts) {
+    for (std::size_t place = 0; place < kLossPlaces; ++place)
+      b.add("where", std::string(to_string(static_cast<LossPlace>(place))), counts.at(place));
+  };
+  b.begin(MetricKind::counter, "topic_missed_total",
+          "Publications that were lost on their way to this node, for one of its subscribers, or for a "
+          "durable subscription");
+  add_places(core.publications_missed);
+  b.begin(MetricKind::counter, "topic_gaps_total",
+          "Times that an unknown number of publications may have been lost, as at a takeover");
+  add_places(core.topic_gaps);
+}
+
 void add_entities(Builder& b, const MetricSources& from) {
   const auto& core = from.meters.core;
   b.gauge("entities_active", "Entities that are active on this node",
@@ -406,6 +423,7 @@ Metrics make_metrics(const MetricSources& from) {
   add_messages(b, from);
   add_http(b, from);
   add_store(b, from);
+  add_topics(b, from);
   add_entities(b, from);
   add_keys_and_views(b, from);
   auto out = b.take();

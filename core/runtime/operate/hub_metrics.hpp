@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "core/api/span.hpp"
+#include "core/runtime/hooks/hook_queue.hpp"
 #include "core/runtime/operate/gateway.hpp"
 #include "core/runtime/operate/thread_times.hpp"
 #include "core/runtime/views/cluster_view.hpp"
@@ -31,6 +32,7 @@ struct MetricSources {
   SpanCounts spans{};
   ThreadUses threads{};
   std::vector<TypeTotals> types{};
+  HookQueue::TopicLoad program_topics{};
 };
 
 /// Without node and hub.

@@ -37,6 +37,9 @@ void check_entry_points(const Port& port, Client& client, const std::string& rig
   CHECK(was_refused(
             client.send_raw("shop/2", message, {}, {.timeout = kPatience, .idempotency_key = key}).get()) ==
         is_refused("send"));
+  CHECK(was_refused(
+            client.publish_confirmed_raw("news", message, {}, {.timeout = kPatience, .idempotency_key = key})
+                .get()) == is_refused("publish"));
   for (const auto* verb : {"call", "cast"}) {
     const auto code = admin_answer(verb, {{"id", "shop/1"}, {"message", message}});
     if (message.starts_with("ph."))
@@ -79,7 +82,7 @@ TEST_CASE("rights: all entry points agree for each kind of message" * doctest::s
       for (const auto* message : {"get", "cancel_workflow"})
         check_entry_points(port, client.value(), right, message, key);
       for (const auto& system : kSystemMessages)
-        if (system.kind > MessageKind::send)
+        if (system.kind > MessageKind::send && system.kind != MessageKind::publish)  // both wrap a message
           check_entry_points(port, client.value(), right, std::string(system.name), key);
     }
   }

@@ -59,7 +59,7 @@ SimClient::SimClient(Scheduler& scheduler, SimNetwork& network, const std::strin
 
 SimClient::~SimClient() { network_.detach(host_, SimNetwork::Detach::closed); }
 
-void SimClient::publish(const protocol::PublishArgs& what) {
+void SimClient::publish(const PublishArgs& what) {
   static_cast<void>(tell({.kind = protocol::ClientRequest::Kind::admin,
                           .content = {"publish", encode(what)},
                           .deadline = now() + kCastPatience}));

@@ -27,7 +27,7 @@ class SimClient final : public runtime::ClientDriver {
   SimClient& operator=(const SimClient&) = delete;
 
   NodeId id() const { return core().self(); }
-  void publish(const protocol::PublishArgs& what);
+  void publish(const PublishArgs& what);
   /// Replaces its subscriptions.
   void subscribe(std::vector<std::string> patterns);
   const std::vector<TopicMessage>& heard() const { return heard_; }

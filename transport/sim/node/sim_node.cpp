@@ -12,7 +12,8 @@ void offer_types(const WorkerTypes& types, const HubConfig& config, protocol::Id
   if (!entities) throw std::invalid_argument(entities.error().message);
   identity.entities = std::move(*entities);
   identity.set_views_and_workflows(types);
-  identity.types = protocol::offers_of(types, identity.entities, identity.store);
+  identity.types =
+      protocol::offers_of(types, identity.entities, identity.store, Subscriptions(config.subscriptions));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "core/api/subscriptions.hpp"
 #include "strategies/builtin.hpp"
 
 namespace processhub::testing {
@@ -53,7 +54,10 @@ Cluster::Impl::Impl(ClusterOptions options)
 Cluster::Impl::~Impl() = default;
 
 void Cluster::Impl::check_config(const HubConfig& config) const {
-  if (auto fine = config.validate(); !fine) throw std::invalid_argument("config: " + fine.error().message);
+  auto with_store = config;
+  if (with_store.store.empty()) with_store.store = "sqlite:simulated";  // every node of the kit has one
+  if (auto fine = with_store.validate(); !fine)
+    throw std::invalid_argument("config: " + fine.error().message);
   auto catalog = builtin_strategies();
   catalog.add(cluster.strategies());
   if (auto built = catalog.build(config); !built) throw std::invalid_argument(built.error().message);
@@ -97,9 +101,9 @@ void Cluster::Impl::add_node(const std::string& name, const std::vector<std::str
   if (adjust) adjust(config);
   config.name = name;
   check_config(config);
-  if (const auto entities = declared_entities(types != nullptr ? *types : classes->of(name), config);
-      !entities)
-    throw std::invalid_argument(entities.error().message);
+  if (const auto good = check_subscription_receivers(types != nullptr ? *types : classes->of(name), config);
+      !good)
+    throw std::invalid_argument(good.error().message);
   if (types != nullptr) set_types(name, std::move(*types));
   cluster.add_node(name, seeds, {}, [&](HubConfig& own) {
     if (adjust) adjust(own);

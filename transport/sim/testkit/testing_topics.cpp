@@ -1,17 +1,37 @@
 // testing::Cluster: publications and subscriptions of the test itself.
 #include <utility>
 
+#include "core/api/publishing.hpp"
 #include "transport/sim/testkit/testing_impl.hpp"
 
 namespace processhub::testing {
 
 Result<void> Cluster::publish_raw(std::string_view node, std::string_view topic, std::string_view message,
                                   Bytes body, PublishOptions options) {
+  return publish_typed(node, topic, message, std::move(body), options, {});
+}
+
+Result<void> Cluster::publish_typed(std::string_view node, std::string_view topic, std::string_view message,
+                                    Bytes body, PublishOptions options, detail::LabelledBody labelled) {
   auto& publisher = impl_->node(node);
   if (auto why = impl_->cannot_ask(node)) return *why;
   if (auto good = check_publication(topic, message, body); !good) return good;
-  return publisher.driver()->ingress().publish(protocol::event::PublishTopic{
-      std::string(topic), std::string(message), std::move(body), options.reliable});
+  return publisher.driver()->ingress().publish(
+      {std::string(topic), std::string(message), std::move(body), options.reliable}, labelled);
+}
+
+Pending<void> Cluster::begin_confirm(std::string_view node, std::string_view topic, std::string_view message,
+                                     Bytes body, const ConfirmOptions& options,
+                                     detail::LabelledBody labelled) {
+  Pending<void> pending;
+  const auto end = [to = pending.answer_](const Result<Bytes>& stored) {
+    to->emplace(stored ? Result<void>() : Result<void>(stored.error()));
+  };
+  if (auto call = publish_request(topic, message, std::move(body), options.reliable, labelled))
+    begin_call_raw(node, kPublishId, kPublishMessage, std::move(*call), call_options_of(options), end);
+  else
+    end(call.error());
+  return pending;
 }
 
 Result<Subscription> Cluster::subscribe(std::string_view node, std::string_view pattern) {

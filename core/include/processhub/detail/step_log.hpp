@@ -44,6 +44,11 @@ enum class StepKind : std::uint8_t { run, call, send, sleep, receive, now, rando
 /// Takes the step's idempotency key, and returns its encoded result. Any thread.
 using StepWork = std::function<Result<Bytes>(std::string_view key, const std::stop_token& stop)>;
 
+struct StepPublication {
+  Bytes body{};  ///< as ordinary subscribers get it
+  bool reliable = false;
+};
+
 struct StepRequest {
   StepKind kind{};
   std::string_view name{};
@@ -54,7 +59,8 @@ struct StepRequest {
   StepWork work{};
   std::span<const IncompleteType> incomplete_types{};  ///< in its message and result
   StepOptions options{};
-  std::span<const std::uint32_t> members{};  ///< of first_of, by their positions
+  std::span<const std::uint32_t> members{};      ///< of first_of, by their positions
+  std::optional<StepPublication> publication{};  ///< of a send whose `to` is a topic
 };
 
 class StepReader {

@@ -1,0 +1,40 @@
+#include "core/config/subscription_options.hpp"
+
+#include "core/api/subscriptions.hpp"
+#include "core/config/forms/written_value.hpp"
+
+namespace processhub::config {
+namespace {
+
+/// Returns what is wrong; empty: nothing.
+std::string add_messages(std::vector<std::string>& messages, const std::string& text) {
+  const auto words = words_of(text);
+  if (!words) return words.error().message;
+  for (const auto& word : *words) {
+    if (auto problem = subscription_message_problem(word); !problem.empty()) return problem;
+    messages.push_back(word);
+  }
+  return {};
+}
+
+}  // namespace
+
+AllowedKeys subscription_keys() { return {.single = {"topic", "to"}, .repeatable = {"message"}}; }
+
+Result<std::vector<DurableSubscription>> make_subscriptions(const std::string& name,
+                                                            const std::vector<Setting>& settings) {
+  DurableSubscription common{name};
+  std::vector<std::string> messages;
+  for (const auto& [key, value, where] : settings) {
+    const auto problem = key == "topic" ? subscription_topic_problem(common.topic = value)
+                         : key == "to"  ? subscription_receiver_problem(common.to = value)
+                                        : add_messages(messages, value);
+    if (!problem.empty()) return {ErrorCode::invalid, std::string(where).append(": ").append(problem)};
+  }
+  if (messages.empty()) messages.emplace_back();
+  std::vector<DurableSubscription> all(messages.size(), common);
+  for (std::size_t i = 0; i < all.size(); ++i) all[i].message = messages[i];
+  return all;
+}
+
+}  // namespace processhub::config

@@ -1,0 +1,59 @@
+// CopySender: sends the copies that durable subscriptions get of a publication, for publishers without a save
+// of their own. It also confirms publications. Each copy is a call ph.send of this node. Loop thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "core/protocol/messaging/call_router.hpp"
+#include "core/protocol/topics/publish_gate.hpp"
+#include "core/protocol/topics/subscription_gaps.hpp"
+
+namespace processhub::protocol {
+
+class CopySender {
+ public:
+  struct Parts {
+    Context& ctx;
+    const Membership& membership;
+    CallRouter& calls;
+    const Subscriptions& subscriptions;
+    SubscriptionGaps& gaps;
+    const PublishGate& gate;
+    LossMeter& meter;
+  };
+  /// `publish` passes a confirmed publication to the ordinary subscribers.
+  CopySender(Parts parts, std::function<void(event::PublishTopic&&)> publish)
+      : parts_(parts), publish_(std::move(publish)) {}
+
+  /// Nobody waits for these copies, so one that fails is a dead letter.
+  void send(const DurableCopies& copies, const CallerPtr& caller);
+  void lose(const std::string& receiver, const std::string& message, const Error& why);
+  /// The call ph.publish. It is answered when all copies are stored.
+  void confirm(CallRequest&& request, Time until);
+  void tick();
+  void on_end() { has_ended_ = true; }
+
+ private:
+  struct Confirmation {
+    ReplyRef caller{};
+    event::PublishTopic publication{};
+    std::size_t open = 0;        ///< copies that the store has not answered
+    bool may_be_stored = false;  ///< one of the copies
+    std::optional<Error> failure{};
+  };
+
+  Result<event::PublishTopic> admit(const CallRequest& request);
+  void on_copy_ended(Confirmation& confirmation, const Result<Bytes>& stored);
+  void finish(Confirmation& confirmation);
+
+  const Parts parts_;
+  const std::function<void(event::PublishTopic&&)> publish_;
+  std::vector<std::pair<CallRequest, Time>> before_join_{};
+  std::uint64_t bytes_before_join_ = 0;
+  bool has_ended_ = false;
+};
+
+}  // namespace processhub::protocol
