@@ -8,7 +8,7 @@ from datetime import timedelta
 
 import support  # noqa: F401
 import processhub
-from processhub.testing import Crash, Message, Node
+from processhub.testing import Crash, DurableSubscription, Message, Node
 
 
 @dataclass
@@ -192,6 +192,18 @@ class AccountTest(unittest.TestCase):
         self.node.publish('interest.daily', 'deposit', [100])
         self.assertEqual((self.cents('ada'), self.cents('bob')), (101, 111))
         self.assertEqual(self.node.publications, [Message('interest.daily', 'deposit', [1])])
+
+    def test_durable_subscriptions(self):
+        self.node.subscriptions += [DurableSubscription('gifts.{key}', 'deposit', '{key}'),
+                                    DurableSubscription('*.{key}.now', 'deposit', '{key}')]
+        self.do_in('ada', lambda ctx: ctx.publish('gifts.bob', 'deposit', [5]))
+        self.node.publish('late.bob.now', 'deposit', [2])
+        self.node.publish('gifts.bob', 'other')
+        self.node.publish('gifts.' + processhub.escape_topic_part('J. R.') + '.x', 'deposit', [1])
+        self.assertEqual(self.cents('bob'), 7)
+        self.assertEqual([one.to for one in self.node.sends], ['bob', 'bob', 'J.%20R..x'])
+        self.assertEqual(processhub.escape_topic_part('J. R. R.'), 'J%2E%20R%2E%20R%2E')
+        self.assertEqual(processhub.unescape_topic_part('J%2E%20R%2E%20R%2E'), 'J. R. R.')
 
     def test_context_properties(self):
         self.node.restart('ada')

@@ -364,10 +364,12 @@ class Dispatcher:
     def _send(self, session: Session, call: _Call) -> None:
         self._open[call.number], call.session = call, session
         token = call.number if call.flags else 0
+        # Each call says that the earlier ones of its caller have ended, which holds only for one child.
+        caller = self._caller ^ (hash(call.child) % 2**64)
         try:
-            session.check_knows(call.message)
+            session.check_knows(call.child, call.message)
             body = _call_request(session.has_store, call.child, call.message, call.body, call.reply._left(),
-                                 call.flags, token, (self._caller, call.number), call.lost)
+                                 call.flags, token, (caller, call.number), call.lost)
             _check_size(session, body)
             session.send(DATA, CALL_REQUEST, body, call.reply._deadline)
         except Broken as why:
@@ -447,7 +449,7 @@ class Dispatcher:
     def _retry_or_fail(self, call: _Call, error: Error) -> None:
         has_store = call.flags == NAMED and call.session is not None and call.session.has_store
         try:
-            _raise_unless_retried(error, call.lost, call.died, has_store)
+            _raise_unless_retried(error, call.lost, call.died, has_store, call.child)
         except Error as final:
             return self._fail(call, final)
         call.session, call.lost, call.retry_at = None, error, time.monotonic() + RETRY_PAUSE

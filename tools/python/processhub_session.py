@@ -16,6 +16,7 @@ import zmq
 from zmq.utils.monitor import recv_monitor_message
 
 from processhub.encoding import _simplify, decode
+from processhub.errors import Error
 from processhub.keys import KEYED, Key, key_bytes, key_unsupported
 from processhub.queries import FIND, find_unsupported
 from processhub.subscriptions import Subscriptions
@@ -31,6 +32,8 @@ FRAGMENT, LAST_FRAGMENT, QUESTION, ANSWER = 1, 2, 8, 16
 LEAVING, TOPIC_NEWS, TOPIC_REPLAY = 6, 34, 37  # places in docs/reference/wire.md
 A_STORE = 0xb08ea376bdf63ab8  # among the worker types of a node that has one
 KEYS_AND_VIEWS = 0x4fa761f5395f87a7  # likewise, of a node that knows `ph.keyed` and `ph.find`
+CONFIRMS = 0xef36847945e1cdf3  # likewise, of a node that knows `ph.publish`
+PUBLISH, PUBLISH_ID = 'ph.publish', 'a publication on '  # no child has an id with a space
 CLIENT_ID = 'python', 1  # the same for all, because a node keeps each distinct id for ever
 FRAME_TARGET = 64 * 1024
 WINDOW = 256
@@ -56,6 +59,11 @@ def unpack(data: bytes) -> Any:
 def envelope(message: str, body: Any, after: float) -> list[Any]:
     """The body of the call `ph.send`."""
     return [message, pack({} if body is None else body), int(min(max(after, 0), 1e11) * 1e6), '']
+
+
+def confirmed_publication(topic: str, message: str, body: Any, reliable: bool) -> tuple[str, str, list[Any]]:
+    """The id, name and body of the call that confirms it."""
+    return f'{PUBLISH_ID}{topic}', PUBLISH, [topic, message, pack({} if body is None else body), bool(reliable)]
 
 
 def with_key(message: str, body: bytes, key: Key) -> tuple[str, bytes]:
@@ -161,8 +169,10 @@ class Session:
             self._send_frame(lane, 0 if one else FRAGMENT | last, part[at:at + FRAME_TARGET])
         return True
 
-    def check_knows(self, message: str) -> None:
-        """A node of release 0.2 would pass these messages on as ordinary ones."""
+    def check_knows(self, child: str, message: str) -> None:
+        """An older node would pass these messages on as ordinary ones."""
+        if not self._confirms and message in (PUBLISH, KEYED) and child.startswith(PUBLISH_ID):
+            raise Error('refused', f'publish with confirm: the node at {self.endpoint} has an older version')
         if not self._takes_keys and message in (KEYED, FIND):
             raise key_unsupported() if message == KEYED else find_unsupported()
 
@@ -272,6 +282,7 @@ class Session:
         self.longest = dict(enumerate(hello)).get(13) or 64 << 20
         offers = dict(enumerate(hello[4])).get(10) or ()
         self.has_store, self._takes_keys = A_STORE in offers, KEYS_AND_VIEWS in offers
+        self._confirms = CONFIRMS in offers
         self.incarnation = hello[4][0][1]
         self.note_clock(dict(enumerate(hello)).get(16, 0))
         self.reports_losses = dict(enumerate(hello)).get(17, False)

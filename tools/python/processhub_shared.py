@@ -27,7 +27,7 @@ from processhub.queries import Filter
 from processhub.subscriptions import OnMissed
 from processhub_dispatch import Dispatcher, Lane, LazyClient
 from processhub_dispatch import Reply as Reply
-from processhub_session import envelope
+from processhub_session import confirmed_publication, envelope
 
 POLL = 0.5  # seconds after which a thread that waits for news sees that it should end
 
@@ -115,7 +115,10 @@ class SharedClient:
         return self._cluster.give('broadcast', tag, message, body, timeout=timeout)
 
     def publish(self, topic: str, message: str, body: Any = None, reliable: bool = False,
-                timeout: float = 5.0) -> Reply:
+                timeout: float = 5.0, *, confirm: bool = False, idempotency_key: Key = None) -> Reply:
+        if confirm or idempotency_key is not None:
+            return self.call(*confirmed_publication(topic, message, body, reliable), timeout,
+                             idempotency_key=idempotency_key)
         return self._cluster.give('publish', topic, message, body, reliable, timeout=timeout)
 
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Reply:

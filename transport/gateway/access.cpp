@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "core/api/system_messages.hpp"
 #include "core/base/text/strings.hpp"
+#include "processhub/topic.hpp"
 #include "transport/gateway/problems.hpp"
 #include "transport/http/guard.hpp"
 
@@ -69,7 +71,10 @@ std::string audit_details(const Exchange& exchange) {
 }  // namespace
 
 Access::Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log)
-    : tokens_file_(config.gateway_tokens), rate_(config.gateway_rate), log_(std::move(log)) {
+    : tokens_file_(config.gateway_tokens),
+      open_topics_(config.gateway_publish),
+      rate_(config.gateway_rate),
+      log_(std::move(log)) {
   for (const auto& origin : config.gateway_origins)
     origins_.push_back(lower(origin.substr(0, origin.find_last_not_of('/') + 1)));
   const LockGuard lock(mutex_);
@@ -165,6 +170,18 @@ std::optional<Response> Access::authorize(Exchange& exchange, std::string_view w
   audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), audit_details(exchange));
   if (!no) return std::nullopt;
   return problem(*no);
+}
+
+std::optional<Response> Access::authorize_publication(Exchange& exchange, std::string_view topic,
+                                                      std::string_view message) {
+  if (!tokens_file_.empty())
+    return authorize(exchange, "publish", [&](const Principal& who) {
+      return processhub::authorize(who, MessageVerb::publish, topic, message);
+    });
+  if (std::ranges::any_of(open_topics_, [&](const auto& pattern) { return topic_matches(pattern, topic); }))
+    return std::nullopt;
+  return problem(
+      {ErrorCode::refused, "this gateway may not publish on '" + shortened(topic) + "' (gateway_publish)"});
 }
 
 void Access::audit(const std::string& kind, std::string_view details) {

@@ -46,6 +46,9 @@ class Access {
   /// `what` names the request in the audit log. The token must still be valid: a body can arrive long after
   /// its head.
   std::optional<Response> authorize(Exchange& exchange, std::string_view what, const Check& check);
+  /// The same for a publication. A gateway without tokens allows only the topics of gateway_publish.
+  std::optional<Response> authorize_publication(Exchange& exchange, std::string_view topic,
+                                                std::string_view message);
   /// Whether the exchange's token has been changed or removed since it was checked.
   bool has_stale_token(const Exchange& exchange) const;
   /// While the token file is broken.
@@ -71,6 +74,7 @@ class Access {
 
   const std::string tokens_file_;
   std::vector<std::string> origins_{};
+  const std::vector<std::string> open_topics_;  ///< gateway_publish
   const std::uint32_t rate_;
   const runtime::Logger log_;
   mutable Mutex mutex_{};

@@ -63,6 +63,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
         url_((files.certificate ? "https://" : "http://") +
              config.gateway.substr(0, config.gateway.rfind(':') + 1) + std::to_string(http::port_of(socket))),
         stream_age_(config.gateway_stream_age),
+        subscriptions_(config.subscriptions),
         json_(*hub.worker_types(), config),
         openapi_(openapi_document(*hub.worker_types(), config, json_.lossless_types())),
         access_(config, std::move(files.tokens), hub.log()),
@@ -147,6 +148,12 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     const auto message = MessageRoute::parse(exchange->target);
     if (!message) return problem(message.error());
     if (exchange->method != "POST") return wrong_method("POST");
+    if (message->verb == "publish") {
+      if (auto refused = access_.authorize_publication(*exchange, message->id, message->message))
+        return refused;
+      publish(hub_, json_, redactor_, subscriptions_, *message, exchange);
+      return std::nullopt;
+    }
     const auto check = [&](const Principal& who) {
       using enum MessageVerb;
       const auto verb = message->verb == "call" ? call : message->verb == "cast" ? cast : send;
@@ -179,6 +186,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   Hub::Impl& hub_;
   const std::string url_;
   const std::chrono::milliseconds stream_age_;
+  const Subscriptions subscriptions_;
   JsonMapping json_;
   const std::string openapi_;
   Access access_;

@@ -4,6 +4,7 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "core/api/idempotency.hpp"
+#include "core/api/publishing.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
@@ -27,6 +28,37 @@ Result<SendOptions> options_of(const MessageRoute& route, const Exchange& exchan
     (is_delay ? options.after : options.timeout) = *time;
   }
   return options;
+}
+
+Result<ConfirmOptions> confirm_options_of(const Exchange& exchange) {
+  ConfirmOptions options;
+  for (const auto& [name, value] : exchange.connection.parameters()) {
+    if (name == "reliable") {
+      const auto reliable = config::parse_flag(exchange.connection.parameter("reliable"));
+      if (!reliable) return {ErrorCode::invalid, "reliable: " + reliable.error().message};
+      options.reliable = *reliable;
+    } else if (name == "timeout") {
+      const auto timeout = parse_timeout(exchange.connection.parameter("timeout"));
+      if (!timeout) return timeout.error();
+      options.timeout = *timeout;
+    } else {
+      return {ErrorCode::invalid,
+              "unknown parameter '" + shortened(name) + "': publish takes reliable and timeout"};
+    }
+  }
+  return options;
+}
+
+/// Of the durable receivers whose class this node knows.
+std::vector<const HandlerEntry*> handlers_of_receivers(const Hub::Impl& hub,
+                                                       const Subscriptions& subscriptions,
+                                                       const MessageRoute& route) {
+  std::vector<const HandlerEntry*> handlers;
+  for (const auto& rule : subscriptions.rules())
+    if (const auto* type =
+            rule.matches(route.id, route.message) ? hub.worker_class_of(rule.receiver_of(route.id)) : nullptr)
+      if (const auto* handler = type->find(route.message)) handlers.push_back(handler);
+  return handlers;
 }
 
 Result<void> check_exists(const Hub::Impl& hub, std::string_view id) {
@@ -113,17 +145,24 @@ class KeyFallback final : public processhub::detail::CallSink {
 Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   const auto path = target.path();
   constexpr std::string_view kVersion = "/v1/";
-  constexpr std::size_t kVerbSize = 4;
-  if (!path.starts_with("/v1/call/") && !path.starts_with("/v1/cast/") && !path.starts_with("/v1/send/"))
+  constexpr std::array<std::string_view, 4> kVerbs{"call", "cast", "send", "publish"};
+  const auto verb_ends =
+      path.starts_with(kVersion) ? path.find('/', kVersion.size()) : std::string_view::npos;
+  const auto verb =
+      verb_ends != std::string_view::npos ? path.substr(kVersion.size(), verb_ends - kVersion.size()) : "";
+  if (std::ranges::count(kVerbs, verb) == 0)
     return {ErrorCode::no_such_child,
-            "unknown path; the routes are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, /v1/views/TYPE, "
-            "/v1/topics/PATTERN and /v1/openapi.json"};
-  const auto rest = path.substr(kVersion.size() + kVerbSize + 1);
+            "unknown path; the routes are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, "
+            "/v1/publish/TOPIC/MESSAGE, "
+            "/v1/views/TYPE, /v1/topics/PATTERN and /v1/openapi.json"};
+  const auto rest = path.substr(verb_ends + 1);
   const auto message = target.last_segment();
   if (message.empty() || rest.size() <= message.size() + 1)
-    return {ErrorCode::invalid, "the path must end in /ID/MESSAGE"};
-  const MessageRoute route{path.substr(kVersion.size(), kVerbSize),
-                           rest.substr(0, rest.size() - message.size() - 1), message};
+    return {ErrorCode::invalid,
+            verb == "publish" ? "the path must end in /TOPIC/MESSAGE" : "the path must end in /ID/MESSAGE"};
+  const MessageRoute route{verb, rest.substr(0, rest.size() - message.size() - 1), message};
+  if (const auto good = verb == "publish" ? check_topic(route.id) : Result<void>(); !good)
+    return good.error();
   if (has_system_prefix(route.message))
     return {ErrorCode::invalid, "messages that begin with ph. are reserved"};
   return route;
@@ -169,6 +208,29 @@ void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& co
   const auto envelope = envelope_of(route.message, std::move(*body), *options);
   if (const auto good = check_send(route.id, envelope); !good) return responder->finish(good);
   call({route.id, kSendMessage, encode(envelope), options->timeout});
+}
+
+void publish(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const Subscriptions& subscriptions,
+             const MessageRoute& route, const ExchangePtr& exchange) {
+  const auto responder = std::make_shared<Responder>(hub, redactor, route.verb, route.id, exchange);
+  const auto options = confirm_options_of(*exchange);
+  if (!options) return responder->finish(options.error());
+  const auto receivers = handlers_of_receivers(hub, subscriptions, route);
+  const auto handler = receivers.empty() ? json.handler_by_name(route.message, exchange->body)
+                                         : Result<const HandlerEntry*>(receivers.front());
+  auto body = handler ? json.read_message(exchange->body, *handler) : handler.error();
+  if (!body) return responder->finish(body.error());
+  for (const auto* receiver : receivers)  // or the confirmed message would become a dead letter
+    if (const auto fits = receiver->check != nullptr ? receiver->check(*body) : Result<void>(); !fits)
+      return responder->finish(fits);
+  auto request = publish_request(route.id, route.message, std::move(*body), options->reliable, {});
+  if (!request) return responder->finish(request.error());
+  runtime::OutgoingMessage call{kPublishId, kPublishMessage, std::move(*request), options->timeout};
+  if (exchange->who) call.caller = exchange->who->caller();
+  if (const auto key = idempotency_key_of(*exchange))
+    call.key = make_key(*key, exchange->who ? exchange->who->key_scope() : "");
+  const TraceScope scope(responder->trace());
+  hub.listener().call(std::move(call), responder);
 }
 
 }  // namespace processhub::gateway

@@ -1,8 +1,10 @@
-// The routes /v1/call, /v1/cast and /v1/send: a JSON request becomes a message, and its outcome a response.
+// The routes /v1/call, /v1/cast, /v1/send and /v1/publish: a JSON request becomes a message, and its outcome
+// a response.
 #pragma once
 
 #include <string_view>
 
+#include "core/api/subscriptions.hpp"
 #include "core/runtime/hub_impl.hpp"
 #include "transport/gateway/concerns.hpp"
 #include "transport/gateway/exchange.hpp"
@@ -12,8 +14,8 @@
 namespace processhub::gateway {
 
 struct MessageRoute {
-  std::string_view verb{};  ///< call, cast or send
-  std::string_view id{};    ///< may contain slashes
+  std::string_view verb{};  ///< call, cast, send or publish
+  std::string_view id{};    ///< or the topic; may contain slashes
   std::string_view message{};
 
   /// Errors: no_such_child for a path that is not of this kind, else invalid.
@@ -22,6 +24,9 @@ struct MessageRoute {
 
 /// On the server's thread. The exchange gets its response from whichever thread has the outcome.
 void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& concerns,
+             const MessageRoute& route, const ExchangePtr& exchange);
+/// The same for the verb publish.
+void publish(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const Subscriptions& subscriptions,
              const MessageRoute& route, const ExchangePtr& exchange);
 
 }  // namespace processhub::gateway

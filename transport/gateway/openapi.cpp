@@ -21,6 +21,17 @@ constexpr const char* kFixedPart = R"json({
     "responses": {
       "200": {"description": "Server-sent events with topic, message and body",
               "content": {"text/event-stream": {"schema": {"type": "string"}}}},
+      "default": {"$ref": "#/components/responses/problem"}}}},
+   "/v1/publish/{topic}/{message}": {"post": {
+    "summary": "Publishes a message",
+    "parameters": [{"name": "topic", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"name": "message", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"name": "reliable", "in": "query", "schema": {"type": "boolean", "default": false}},
+                   {"$ref": "#/components/parameters/timeout"},
+                   {"$ref": "#/components/parameters/idempotency_key"}],
+    "requestBody": {"content": {"application/json": {"schema": {}}}},
+    "responses": {
+      "202": {"description": "It is published, and the store has a copy for each durable subscription"},
       "default": {"$ref": "#/components/responses/problem"}}}}},
   "components": {
     "parameters": {
@@ -110,6 +121,8 @@ class Document {
     if (lossless_ != nullptr) name_fixed_part();
     add_messages();
     add_views();
+    if (lossless_ != nullptr)
+      json_["paths"]["/v1/publish/{topic}/{message}"]["post"]["operationId"] = operation_ids_.take("publish");
     if (lossless_ != nullptr) json_["components"]["schemas"] = named_.components();
     if (config.gateway_tokens.empty()) return;
     json_["components"]["securitySchemes"]["token"] = {{"type", "http"}, {"scheme", "bearer"}};

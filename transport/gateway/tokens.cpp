@@ -34,7 +34,7 @@ std::optional<std::string> mistake_in_user_header(std::string_view header, std::
 /// The secret is empty if the section has no line `token`.
 Result<Token> token_of(const config::IniFile& file, const config::IniSection& section) {
   const auto settings = config::parse_section(
-      file, section, {.single = {"token", "rights", "ids", "messages", "topics", "user_header"}});
+      file, section, {.single = {"token", "rights", "ids", "messages", "topics", "publish", "user_header"}});
   if (!settings) return settings.error();
   const auto line =
       std::ranges::find(section.entries, "token", [](const auto& entry) { return lower(entry.key); });
@@ -55,11 +55,14 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
   // The parser drops a line whose variable is empty. Here that would grant everything.
   for (const auto& entry : section.entries)
     if (std::ranges::count(*settings, file.where(entry), &config::Setting::where) == 0)
-      return {ErrorCode::invalid, file.where(entry) + ": is empty; to allow everything, remove the line"};
+      return {ErrorCode::invalid, file.where(entry) + ": is empty; to allow " +
+                                      (lower(entry.key) == "publish" ? "nothing" : "everything") +
+                                      ", remove the line"};
   const auto& user_header = written["user_header"].value;
   if (const auto why = mistake_in_user_header(user_header, section.name)) return refuse("user_header", *why);
-  auto rights = config::read_rights({written["rights"].value, written["ids"].value, written["messages"].value,
-                                     written["topics"].value, !user_header.empty()});
+  auto rights =
+      config::read_rights({written["rights"].value, written["ids"].value, written["messages"].value,
+                           written["topics"].value, !user_header.empty(), written["publish"].value});
   if (!rights) return refuse(rights.error().reason, rights.error().message);
   return Token{section.name, secret, std::move(*rights),
                line->value.substr(0, line->value.find_first_of(" \t")), user_header};

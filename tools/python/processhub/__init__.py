@@ -29,6 +29,8 @@ from processhub.queries import ViewPage as ViewPage  # noqa: F401
 from processhub.queries import ViewRow as ViewRow  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401
 from processhub.topics import Missed as Missed
+from processhub.topics import escape_topic_part as escape_topic_part  # noqa: F401
+from processhub.topics import unescape_topic_part as unescape_topic_part  # noqa: F401
 
 Error.__module__ = Missed.__module__ = __name__  # the names in tracebacks and pickles
 

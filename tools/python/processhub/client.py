@@ -31,7 +31,7 @@ from processhub.subscriptions import OnMissed, Subscriptions
 from processhub.subscriptions import TopicMessage as TopicMessage
 from processhub_session import CONTROL, DATA, QUIET, Broken, Route, Session, envelope, pack, unpack
 from processhub_session import matches as matches  # noqa: F401
-from processhub_session import with_key
+from processhub_session import PUBLISH_ID, confirmed_publication, with_key
 from processhub_session import to_datetime as to_datetime  # noqa: F401
 
 CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/reference/wire.md
@@ -87,10 +87,12 @@ def _call_result(reply: bytes, died: set[int]) -> bytes:
     raise Error(_code_name(code & 127), text, answered=code > 127, reason=reason)
 
 
-def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool) -> None:
+def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool, child: str) -> None:
     if lost and error.delivered == 'no':  # this attempt was not; the one before may have been
         raise lost from error
-    if error.answered or error.code not in ('node_down', 'unknown') or not has_store:
+    # A publication is also `unknown` if the store has refused some copies, and a retry would hide why.
+    retried = ('node_down',) if child.startswith(PUBLISH_ID) else ('node_down', 'unknown')
+    if error.answered or error.code not in retried or not has_store:
         raise error
     if len(died) > 1:
         raise Error('unknown', 'two nodes were lost with the call in flight; the call may have '
@@ -192,7 +194,7 @@ class Client:
                 self._unanswered.discard(child)
                 return answer
             except Error as error:
-                _raise_unless_retried(error, lost, self._died, self._has_store)
+                _raise_unless_retried(error, lost, self._died, self._has_store, child)
                 lost = error
                 time.sleep(RETRY_PAUSE)
 
@@ -220,8 +222,12 @@ class Client:
 
     # -- topics
     def publish(self, topic: str, message: str, body: Any = None, reliable: bool = False,
-                timeout: float = 5.0) -> None:
-        """To all subscribers of a matching pattern; `message` names its type."""
+                timeout: float = 5.0, *, confirm: bool = False, idempotency_key: Key = None) -> None:
+        """To all subscribers of a matching pattern; `message` names its type. With `confirm`, or a key, it
+        returns when the store has a copy for each durable subscription: one for each `idempotency_key`."""
+        if confirm or idempotency_key is not None:
+            self.call(*confirmed_publication(topic, message, body, reliable), timeout, idempotency_key=idempotency_key)
+            return
         self.request('publish', timeout, topic=topic, message=message, body=_pack_message(body), reliable=reliable)
 
     def subscribe(self, *patterns: str, timeout: float = 5.0, on_missed: OnMissed | None = None) -> None:
@@ -373,7 +379,7 @@ class Client:
     # -- how
     def _call(self, child: str, message: str, body: bytes, timeout: float, flags: int = 0, token: int = 0,
               lost: Error | None = None) -> bytes:
-        self._session.check_knows(message)
+        self._session.check_knows(child, message)
         name = self._caller, self._last_call
         return _call_request(self._has_store, child, message, body, timeout, flags, token, name, lost)
 

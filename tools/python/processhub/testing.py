@@ -28,6 +28,7 @@ from processhub.testing_records import Message as Message
 from processhub.testing_store import Store
 from processhub.times import EPOCH
 from processhub.topics import MISSED, Missed, MissedFields, concerns, matches
+from processhub.topics import DurableSubscription as DurableSubscription
 from processhub.worker_type import types_by_name
 
 START = datetime(2030, 1, 1, tzinfo=timezone.utc)
@@ -46,6 +47,7 @@ class Node:
     not fit a handler, and `errors` those that their handlers raised. `dead_letters` lists the sent messages
     and reminders whose transactional handler failed in every attempt. `warnings` lists what a node would log
     about the workers' states. Set `caller` to give the test's later messages that `ctx.caller`.
+    Add to `subscriptions` what the config file has as sections [subscription.NAME].
     """
 
     def __init__(self, *classes: type, now: datetime = START) -> None:
@@ -58,6 +60,7 @@ class Node:
         self.errors: list[Error] = []
         self.dead_letters: list[Message] = []
         self.warnings: list[str] = []
+        self.subscriptions: list[DurableSubscription] = []
         self._types, self._encode = types_by_name(classes), encoder()
         self._children: dict[str, Child] = {}
         self._store = Store(self._types, self._children, lambda: self.now)
@@ -375,6 +378,10 @@ class Node:
             settle(letter.answer, error)
 
     def _publish(self, topic: str, letter: Letter) -> None:
+        for to in dict.fromkeys(one.receiver_of(topic, letter.name) for one in self.subscriptions):
+            if to is not None:
+                self.sends.append(Message(to, letter.name, decode(letter.body)))
+                self._deliver(to, self._sent(letter.name, letter.body))
         for child in self._children.values():
             if any(matches(pattern, topic) for pattern in child.object.patterns):
                 self._deliver(child.id, letter)

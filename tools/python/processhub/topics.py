@@ -1,14 +1,45 @@
-"""Topic patterns, and reports of lost publications. `*` is one token, and `>` at the end is one or more."""
+"""Topics, their patterns, and reports of lost publications. `*` is one token, and a final `>` is one or more."""
 
 import dataclasses
 import re
 
+from processhub.entity_keys import escape_key, unescape_key
+
 MISSED = 'ph.missed'  # the message that carries a Missed to a worker
+
+
+def escape_topic_part(text: str) -> str:
+    """Any text as one token of a topic or pattern, with the same result as in C++."""
+    return escape_key(text).replace('.', '%2E')
+
+
+def unescape_topic_part(part: str) -> str:
+    """The text that escape_topic_part() has made this token from."""
+    return unescape_key(part)
 
 
 def matches(pattern: str, topic: str) -> bool:
     tokens = ({'*': '[^.]+', '>': '.+'}.get(token, re.escape(token)) for token in pattern.split('.'))
     return re.fullmatch(r'\.'.join(tokens), topic) is not None
+
+
+@dataclasses.dataclass(frozen=True)
+class DurableSubscription:
+    """A section [subscription.NAME] with one message, for processhub.testing.Node."""
+
+    topic: str
+    message: str
+    to: str
+
+    def receiver_of(self, topic: str, message: str) -> str | None:
+        """None if the publication does not match."""
+        tokens, takes_rest = self.topic.split('.'), self.topic.endswith('{key}')
+        if message != self.message or not matches(self.topic.replace('{key}', '>' if takes_rest else '*'), topic):
+            return None
+        if '{key}' not in tokens:
+            return self.to
+        rest = topic.split('.')[tokens.index('{key}'):]
+        return self.to.replace('{key}', escape_key(unescape_topic_part('.'.join(rest) if takes_rest else rest[0])))
 
 
 @dataclasses.dataclass(frozen=True)
