@@ -143,6 +143,16 @@ int show_send(Client& client, const Question& send, const Command& command, cons
   return show(stored ? Json() : call_failure(stored.error()), !stored, command, verb);
 }
 
+int show_publish(Client& client, const Question& publish, const Command& command, const Verb& verb) {
+  const auto key = command.get("idempotency-key");
+  const auto stored =
+      client
+          .publish_confirmed_raw(command.words[0], command.words[1], bytes_of(publish.args.at("body")),
+                                 {command.has("reliable"), command.timeout, key})
+          .get();
+  return show(stored ? Json() : call_failure(stored.error()), !stored, command, verb);
+}
+
 /// False: the user thought better of it, or nobody can be asked.
 bool confirmed(const Command& command, const Verb& verb) {
   if (verb.asks == nullptr || command.has("yes")) return true;
@@ -303,6 +313,7 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   for (const auto& warning : warnings_about(*client, *request, command.timeout))
     complain("", "warning: " + warning);
   if (request->verb == "send") return show_send(*client, *request, command, verb);
+  if (request->verb == "publish") return show_publish(*client, *request, command, verb);
   if (command.has("tree") && !command.json) return show_tree(*client, *request, command, verb, *security);
   if (request->verb == "tag" || request->verb == "list")
     return show_list(*client, *request, command, verb, *security);

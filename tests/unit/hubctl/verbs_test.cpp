@@ -88,8 +88,8 @@ TEST_CASE("list leaves out what its filters do not name") {
 TEST_CASE("the table of verbs is complete and prints what it gets") {
   for (const auto& verb : verbs()) {
     CHECK_FALSE(verb.rule.summary.empty());
-    const bool streams =
-        verb.rule.name == "export" || verb.rule.name == "entities" || verb.rule.name == "messages";
+    const bool streams = verb.rule.name == "export" || verb.rule.name == "entities" ||
+                         verb.rule.name == "messages" || verb.rule.name == "subscribe";
     const bool prints_itself = (verb.request == nullptr && verb.run == nullptr) || streams;
     CHECK(prints_itself == (verb.print == nullptr));
   }

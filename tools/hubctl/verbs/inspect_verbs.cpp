@@ -24,6 +24,17 @@ void print_schedule(std::ostream& out, const Json& inside) {
   table.print(out << '\n');
 }
 
+void print_subscriptions(std::ostream& out, const Json& inside) {
+  const auto patterns = inside.value("subscriptions", Json::array());
+  const auto durable = inside.value("durable_subscriptions", Json::array());
+  if (patterns.empty() && durable.empty()) return;
+  TextTable table({"SUBSCRIPTION", "MESSAGE", "DURABLE"});
+  for (const auto& pattern : patterns) table.add({shown_text(pattern.get<std::string>()), "any", "no"});
+  for (const auto& one : durable)
+    table.add({shown_text(one.value("topic", "")), shown_text(one.value("message", "")), "yes"});
+  table.print(out << '\n');
+}
+
 /// The first table shows a single one, unless another handler is running.
 void print_waiting_handlers(std::ostream& out, const Json& inside) {
   const auto count = inside.value("waiting_handlers", std::size_t{0});
@@ -98,6 +109,7 @@ void print_inside(std::ostream& out, const Json& inside, const Command& /*comman
   print_waiting_handlers(out, inside);
   print_workflow(out, inside);
   print_schedule(out, inside);
+  print_subscriptions(out, inside);
   if (inside.contains("state_error"))
     out << "\nno state: " << shown_text(inside.value("state_error", "")) << '\n';
   for (const char* key : {"state", "state_hex"})
@@ -168,7 +180,7 @@ Result<Json> run_inspect(const Command& command, const LookOptions& options, con
 std::vector<Verb> inspect_verbs() {
   return {{{"inspect",
             "ID",
-            "shows a child's state, mailbox, timers and handlers, or a workflow's steps",
+            "shows a child's state, mailbox, timers and subscriptions, or a workflow's steps",
             1,
             1,
             {},

@@ -35,6 +35,14 @@ constexpr std::array kHelp{
          "entity it "
          "shows the stored state, if there is one."},
     Help{kInspect, "types", "Lists the types of the connected node. --json has JSON schemas."},
+    Help{kInspect, "topics",
+         "Lists the patterns of each node that share a topic with PATTERN, and then the durable "
+         "subscriptions. "
+         "A publication counts once for each subscriber, since the pattern's first subscriber. DELIVERED "
+         "includes "
+         "those that wait. WAITING includes the other messages in a worker's mailbox. What a client drops "
+         "itself counts for each of its patterns. Older nodes show unknown. "
+         "Needs the right read, without ids or topics."},
     Help{kInspect, "tag"},
     Help{kInspect, "entities",
          "Reads the store in pages, sorted by id, and activates no entity. --state needs the right operate. "
@@ -76,6 +84,16 @@ constexpr std::array kHelp{
     Help{kMessages, "send",
          "Returns when the store has the message. It waits there until a durable child or entity of that id "
          "has handled it."},
+    Help{kMessages, "publish",
+         "Returns when the store has a copy for each durable subscription that matches. With "
+         "--idempotency-key, "
+         "a retry stores no second copy; other subscribers can get it again."},
+    Help{kMessages, "subscribe",
+         "Runs until it is interrupted, and goes on with another node if its own ends. A publication has "
+         "topic, "
+         "message, body, publisher and reliable. The body of a C++ publisher is a list of its fields. A loss "
+         "has "
+         "missed (how many), topic, publisher, reliable and exact."},
     Help{kMessages, "messages",
          "retry puts a dead letter at the end of its receiver's inbox, and makes a waiting message due at "
          "once. drop deletes either. Without a TAG they take all dead letters and waiting messages that "

@@ -5,7 +5,6 @@
 #include <iterator>
 #include <stdexcept>
 
-#include "core/api/idempotency.hpp"
 #include "processhub/hub.hpp"
 #include "tools/hubctl/forms/start_specs.hpp"
 #include "tools/hubctl/forms/tables.hpp"
@@ -15,7 +14,6 @@ namespace processhub::hubctl {
 namespace {
 
 const OptionRule kYes{"yes", "", "do not ask for confirmation"};
-const OptionRule kIdempotencyKey{"idempotency-key", "KEY", "a retry with this key has no further effect"};
 
 Result<Question> ask_lookup(const Command& c) { return Question{"lookup", {{"id", c.words[0]}}}; }
 Result<Question> ask_tag(const Command& c) { return Question{"tag", {{"tag", c.words[0]}}}; }
@@ -76,12 +74,6 @@ void print_list(std::ostream& out, const Json& children, const Command& c) {
   print_children(out, children, c.has("wide"));
 }
 
-/// A printer that needs to know nothing of the command.
-template <auto Print>
-void show(std::ostream& out, const Json& answer, const Command&) {
-  Print(out, answer);
-}
-
 Verb lookup_verb() {
   Verb verb{{"lookup", "ID", "shows one child with its spec and metadata", 1, 1, {}, {"lookup c-0"}},
             ask_lookup,
@@ -116,33 +108,6 @@ Result<Question> ask_stop(const Command& c) {
 }
 
 bool stops_many(const Command& c) { return c.has("prefix") || c.has("tag") || c.has("parent"); }
-
-/// The body travels as the msgpack that the worker will decode.
-Result<Question> ask_message(const Command& c) {
-  if (const auto good = check_idempotency_key(c.get("idempotency-key")); !good && c.has("idempotency-key"))
-    return {ErrorCode::invalid, c.verb + ": --idempotency-key: " + good.error().message};
-  auto body = parse_json(c.words.size() > 2 ? c.words[2] : "{}", "the message's JSON");
-  if (!body) return body.error();
-  Question request{c.verb, {{"id", c.words[0]}, {"message", c.words[1]}, {"body", *body}}};
-  if (c.verb == "call") request.args["timeout_ms"] = c.timeout.count();
-  return request;
-}
-
-Result<Question> ask_call(const Command& c) {
-  if (c.has("any") + c.has("node") + c.has("all") > 1)
-    return {ErrorCode::invalid, "call: --any, --node and --all exclude each other"};
-  if (c.has("idempotency-key") && (c.has("any") || c.has("node") || c.has("all")))
-    return {ErrorCode::invalid, "call: --idempotency-key does not go with --any, --node or --all"};
-  return ask_message(c);
-}
-
-Result<Question> ask_send(const Command& c) {
-  const auto after = parse_duration(c.get("after", "0"), std::chrono::hours(24 * 365 * 100));
-  if (!after) return {ErrorCode::invalid, "send: --after: " + after.error().message};
-  auto request = ask_message(c);
-  if (request) request->args["after_ms"] = after->count();
-  return request;
-}
 
 Result<Question> ask_migrate(const Command& c) {
   return Question{"migrate", {{"id", c.words[0]}, {"node", c.words[1]}, {"timeout_ms", c.timeout.count()}}};
@@ -388,33 +353,6 @@ Verb restart_verb() {
           "Running children lose their state unless they are durable. Continue?"};
 }
 
-Verb call_verb() {
-  return {{"call",
-           "ID MESSAGE [JSON]",
-           "sends a message and prints the answer",
-           2,
-           3,
-           {{"any", "", "call the nearest replica, which may be passive"},
-            {"node", "NAME", "call the replica on this node"},
-            {"all", "", "call every replica and print one line for each"},
-            kIdempotencyKey},
-           {R"(call till add '{"by": 2}')", "call till get --all"}},
-          ask_call,
-          show<print_value>};
-}
-
-Verb send_verb() {
-  return {{"send",
-           "ID MESSAGE [JSON]",
-           "stores a message that is handled exactly once",
-           2,
-           3,
-           {{"after", "TIME", "delay before the message is handled, such as 90s, 1h or 7d"}, kIdempotencyKey},
-           {R"(send counter/bob add '{"by": 2}' --after 1h)"}},
-          ask_send,
-          show<print_nothing>};
-}
-
 std::vector<Verb> child_verbs() {
   return {
       start_verb(),
@@ -438,15 +376,8 @@ std::vector<Verb> child_verbs() {
       restart_verb(),
       call_verb(),
       send_verb(),
-      {{"cast",
-        "ID MESSAGE [JSON]",
-        "sends a message without waiting for an answer",
-        2,
-        3,
-        {},
-        {R"(cast till add '{"by": 2}')"}},
-       ask_message,
-       show<print_nothing>},
+      publish_verb(),
+      cast_verb(),
       {{"migrate", "ID NODE", "moves a child to a node", 2, 2, {}, {"migrate till node-b"}},
        ask_migrate,
        show<print_nothing>},
@@ -473,6 +404,7 @@ const std::vector<Verb>& verbs() {
     for (auto& row : record_verbs()) rows.push_back(std::move(row));
     for (auto& row : entity_verbs()) rows.push_back(std::move(row));
     for (auto& row : inspect_verbs()) rows.push_back(std::move(row));
+    for (auto& row : topic_verbs()) rows.push_back(std::move(row));
     for (auto& row : local_verbs()) rows.push_back(std::move(row));
     return rows;
   }();

@@ -34,11 +34,23 @@ const std::vector<Verb>& verbs();
 std::vector<Verb> record_verbs();   ///< in record_verbs.cpp
 std::vector<Verb> entity_verbs();   ///< in entity_verbs.cpp
 std::vector<Verb> inspect_verbs();  ///< in inspect_verbs.cpp
+std::vector<Verb> topic_verbs();    ///< in topic_verbs.cpp
 std::vector<Verb> local_verbs();    ///< those that need no cluster, in local_verbs.cpp
 Verb nodes_verb();                  ///< in nodes_verb.cpp
+// In message_verbs.cpp.
+Verb call_verb();
+Verb send_verb();
+Verb publish_verb();
+Verb cast_verb();
 std::vector<VerbRule> verb_rules();
 /// Sorts the rules into the groups of --help and adds their details; in verb_help.cpp.
 std::vector<VerbRule> in_help_order(std::vector<VerbRule> rules);
 const Verb& verb_named(const std::string& name);
+
+/// A printer that needs to know nothing of the command.
+template <auto Print>
+void show(std::ostream& out, const Json& answer, const Command&) {
+  Print(out, answer);
+}
 
 }  // namespace processhub::hubctl
