@@ -67,6 +67,7 @@ class RealWorld final : public World {
     auto config = config_;
     config.name = name;
     config.seeds = endpoints();
+    config.subscriptions = recorder_.subscriptions();
     auto hub = Hub::start(std::move(config), types_of(recorder_, how.has("old")));
     members_.emplace(name, Node{needed(std::move(hub), "the start of " + name)});
   }
@@ -212,7 +213,10 @@ class RealWorld final : public World {
     const auto& step = *action.step;
     const auto m = recorder_.envelope_of(action);
     if (step.is("call")) expect(action, begin_call(sender, m));
-    if (step.is("send")) expect(action, sender.send_raw(m.id, m.name, m.body, m.send_options()));
+    if (step.is("send"))
+      expect(action, m.topic.empty()
+                         ? sender.send_raw(m.id, m.name, m.body, m.send_options())
+                         : sender.publish_confirmed_raw(m.topic, m.name, m.body, m.confirm_options()));
     if (step.is("cast"))
       recorder_.end(action, step.has("all") && !step.has("misfit")
                                 ? sender.cast_all(m.id, Order{action.message})

@@ -76,7 +76,10 @@ class Player {
     if (const auto finding = world_.settle()) throw *finding;
   }
   std::optional<Finding> judge(const std::vector<Remainder>& remainders) {
-    recorder_.write([all = world_.listeners()](History& history, Moment) { history.listeners = all; });
+    recorder_.write([listeners = world_.listeners(), copies = world_.copies()](History& history, Moment) {
+      history.listeners = listeners;
+      history.copies = copies;
+    });
     return recorder_.read([&](const History& history) { return audit(recorder_, history, remainders); });
   }
 

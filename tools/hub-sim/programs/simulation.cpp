@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/api/idempotency.hpp"
+#include "core/api/publishing.hpp"
 #include "core/api/sending.hpp"
 #include "core/api/system_messages.hpp"
 #include "core/worker/transitions.hpp"
@@ -35,6 +36,7 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
                                                      &store::Message::receiver) > 0;
     };
     recorder.lacks_store = [this](std::string_view node) { return without_store_.contains(node); };
+    recorder.lacks_subscriptions = [this](std::string_view node) { return unsubscribed_.contains(node); };
     recorder.clock = [this] { return kit_.now(); };
     recorder.write([](programs::History& history, programs::Moment) { history.erasures.emplace(); });
     recorder.is_in_dead_host = [] {
@@ -47,6 +49,7 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   ~ProgramWorld() override {
     recorder_.clock = [] { return programs::Moment(); };
     recorder_.lacks_store = [](std::string_view) { return false; };
+    recorder_.lacks_subscriptions = recorder_.lacks_store;
   }
 
   bool run_until(const std::function<bool()>& done, Duration limit) override {
@@ -68,8 +71,8 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
     return programs::Finding{text.substr(invariant, text.find(':', invariant) - invariant), text};
   }
 
-  /// A name keeps its store, or its lack of one. Every node has all earlier names as its seeds, so that the
-  /// nodes find each other after any fault.
+  /// A name keeps its store and subscriptions, or its lack of them. Every node has all earlier names as its
+  /// seeds, so that the nodes find each other after any fault.
   void start_node(const std::string& name, const programs::Step& how) override {
     kit_.impl_->set_types(name, types_of(recorder_, how.has("old")));
     if (auto* file = sim_.has_node(name) ? sim_.node(name).registry_file() : nullptr) {
@@ -78,10 +81,13 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
       return sim_.restart(name);
     }
     if (how.has("storeless") && !sim_.has_node(name)) sim_.omit_store(*without_store_.insert(name).first);
+    if ((how.has("storeless") || how.has("unsubscribed")) && !sim_.has_node(name)) unsubscribed_.insert(name);
     announce({name});
     const std::vector all(names_.begin(), names_.end());
-    auto& node = sim_.add_node(name, how.has("one_seed") ? one_seed(all) : all, {},
-                               [&](HubConfig& config) { config.name = name; });
+    auto& node = sim_.add_node(name, how.has("one_seed") ? one_seed(all) : all, {}, [&](HubConfig& config) {
+      config.name = name;
+      if (!unsubscribed_.contains(name)) config.subscriptions = recorder_.subscriptions();
+    });
     std::vector<std::string> endpoints;
     std::ranges::transform(all, std::back_inserter(endpoints),
                            [](const auto& one) { return sim::router_endpoint(one); });
@@ -127,6 +133,13 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
       const auto& client = sim_.client(name);
       all.push_back({action, client.heard(), client.missed(), static_cast<bool>(client.gateway())});
     }
+    return all;
+  }
+  std::optional<std::vector<programs::Number>> copies() override {
+    std::vector<programs::Number> all;
+    for (const auto& [key, one] : sim_.store()->referee.all_messages(store::Box::waiting))
+      if (one.receiver == programs::kCopiesReceiver)
+        all.push_back(decode<programs::Order>(one.body).value().action);
     return all;
   }
   std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) override {
@@ -213,12 +226,17 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
                           [this, &action](const Result<Bytes>& answer) {
                             recorder_.end(action, detail::decode_answer<programs::Receipt>(answer));
                           });
-    if (step.is("send"))
+    const auto on_stored = [this, &action](const Result<Bytes>& stored) {
+      recorder_.end(action, stored ? Result<void>() : stored.error());
+    };
+    if (!m.topic.empty())
+      kit_.begin_call_raw(action.node, kPublishId, kPublishMessage,
+                          publish_request(m.topic, m.name, m.body, false, {}).value(),
+                          call_options_of(m.confirm_options()), on_stored);
+    else if (step.is("send"))
       kit_.begin_call_raw(action.node, m.id, kSendMessage,
                           encode(envelope_of(m.name, m.body, m.send_options())),
-                          call_options_of(m.send_options()), [this, &action](const Result<Bytes>& stored) {
-                            recorder_.end(action, stored ? Result<void>() : stored.error());
-                          });
+                          call_options_of(m.send_options()), on_stored);
     if (step.is("cast"))
       recorder_.end(action,
                     kit_.cast_raw(action.node, m.id, m.name, m.body, step.has("all") ? To::all : To()));
@@ -290,6 +308,7 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   programs::Recorder& recorder_;
   std::set<std::string> names_{};
   std::set<std::string, std::less<>> without_store_{};
+  std::set<std::string, std::less<>> unsubscribed_{};
   std::map<std::string, protocol::RegistryRows> copies_{};  ///< of the nodes' registry files
   std::vector<std::pair<const Action*, Subscription>> subscriptions_{};
   std::map<std::string, const Action*> listening_clients_{};

@@ -39,6 +39,8 @@ class World {
   virtual void call(const std::string& node, const std::string& id, const std::string& name, Bytes body,
                     Answer answer) = 0;
   virtual std::vector<Listener> listeners() { return {}; }
+  /// The messages that wait for kCopiesReceiver, in their order. Nothing: the world cannot read them.
+  virtual std::optional<std::vector<Number>> copies() { return {}; }
   virtual std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) = 0;
   virtual std::vector<testing::StoredMessage> stored_messages(const std::string& node, bool dead) = 0;
 

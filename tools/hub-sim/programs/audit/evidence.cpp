@@ -74,6 +74,14 @@ Saved Evidence::released(const Action& action) const {
   return is_transaction(run) && has_failed(run) ? Saved::no : saved(*action.origin);
 }
 
+/// "Only a node that has the section sends the copies." Such a node refuses publish_confirmed, but "A node
+/// that knows no member with the section cannot refuse".
+bool Evidence::may_miss_subscription(const Action& send) const {
+  if (!recorder.is_routed(send) || !recorder.has_unsubscribed_node()) return false;
+  if (send.node != "client" && !recorder.lacks_subscriptions(send.node)) return false;
+  return send.origin != nullptr || has_node_fault() || !actions("leave").empty();
+}
+
 bool Evidence::selects(const Action& stop, int number) const {
   const auto by = stop.origin != nullptr ? stop.step->text("by") : "";
   if (by == "parent") return recorder.parent_of(number) == stop.worker;
@@ -235,6 +243,7 @@ std::optional<Finding> audit(const Recorder& recorder, const History& history,
   audit_handlers(evidence);
   audit_messages(evidence);
   audit_topics(evidence);
+  audit_subscriptions(evidence);
   return {};
 } catch (const Finding& finding) {
   return finding;

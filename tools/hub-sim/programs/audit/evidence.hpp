@@ -70,6 +70,8 @@ class Evidence {
   bool selects(const Action& stop, int worker) const;
   /// Its node was leaving while it was open.
   bool meets_leave(const Action& action) const;
+  /// It is routed, and its node may have sent no copy because it lacks the subscription.
+  bool may_miss_subscription(const Action& send) const;
 
  private:
   bool acts_after(const Action& action, Moment after) const;
@@ -94,6 +96,7 @@ void require(bool holds, const char* rule, const Parts&... parts) {
 void audit_handlers(const Evidence& e);
 void audit_messages(const Evidence& e);
 void audit_topics(const Evidence& e);
+void audit_subscriptions(const Evidence& e);
 void audit_children(const Evidence& e);
 void audit_erasures(const Evidence& e);
 

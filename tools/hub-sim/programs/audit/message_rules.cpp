@@ -154,6 +154,7 @@ void at_most_once(const Evidence& e, const Action& message, int worker) {
 bool may_be_without_effect(const Evidence& e, const Action& message) {
   const auto& left = e.remainders[message.worker];
   const auto& step = *message.step;
+  if (e.may_miss_subscription(message)) return true;
   // "A stop or reset of the receiver discards it", if it has a delay. Reminders are erased with the state.
   if ((step.is("remind") || step.has("ms")) &&
       e.may_be_removed(message.worker, e.history.action(message.message).issued, true))
@@ -213,8 +214,8 @@ void stored_messages_arrive(const Evidence& e, int worker) {
 void inbox_gets_its_turn(const Evidence& e, const Action& send) {
   const auto& step = *send.step;
   if (send.origin != nullptr || !send.has_succeeded() || send.message != send.number || step.has("far") ||
-      !e.recorder.is_entity(send.worker) || !e.worker(send.worker).has("durable") ||
-      !e.is_steady(send.worker, send.issued))
+      e.may_miss_subscription(send) || !e.recorder.is_entity(send.worker) ||
+      !e.worker(send.worker).has("durable") || !e.is_steady(send.worker, send.issued))
     return;
   const auto due = send.ended + step.delay();
   const auto is_in_time = [&](const Object& one) {
@@ -297,10 +298,16 @@ std::ptrdiff_t moves_between(const Evidence& e, int worker, Moment since, Moment
   const auto is_active = [&](const Object& one) {
     return one.worker == worker && one.began <= since && one.ended > since;
   };
-  const auto moves = std::ranges::count_if(e.history.objects, [&](const Object& one) {
+  const auto departures = std::ranges::count_if(e.history.objects, [&](const Object& one) {
     return one.worker == worker && one.stop_reason == StopReason::move && one.ended + margin > since &&
            one.began < until && one.stopped < until + margin;
   });
+  // A worker that has crashed has no on_stop, so its move shows only in the next start.
+  const auto arrivals = std::ranges::count_if(e.history.objects, [&](const Object& one) {
+    return one.worker == worker && one.reason == StartReason::move && one.role == Role::active &&
+           one.began > since && one.began < until;
+  });
+  const auto moves = std::max(departures, arrivals);
   if (!e.recorder.workers[worker]->has("entity")) return moves;
   const auto active = std::ranges::find_if(e.history.objects, is_active);
   const bool was_active = active != e.history.objects.end();

@@ -68,6 +68,8 @@ void Interpreter::send_message(Cursor& cursor, Action& action) {
   const Order order{action.message};
   const TraceScope scope(step.has("traced") ? Trace{{1, static_cast<std::uint8_t>(action.number)}, {1}, 1}
                                             : Trace(present_trace()));
+  if (!m.topic.empty())
+    return m.name == "order" ? ctx().publish(m.topic, order) : ctx().publish_raw(m.topic, m.name, m.body, {});
   if (m.name == "order" && !step.has("misfit") && !step.has("all")) {
     if (step.is("call")) return expect(cursor, action, ctx().call<Receipt>(m.id, order, m.call_options()));
     if (step.is("cast")) return ctx().cast(m.id, order);

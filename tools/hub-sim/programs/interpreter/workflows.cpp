@@ -96,7 +96,10 @@ class FlowInterpreter {
 
   void send(const Sight& sight) {
     const PostLabel label{incarnation_, sight.text};
-    steps_->send(name_of(*sight.step), ledger_id(number_), label);
+    if (sight.step->has("routed") && !recorder_.has_unsubscribed_node())
+      steps_->publish(name_of(*sight.step), "labels." + std::to_string(number_), label);
+    else
+      steps_->send(name_of(*sight.step), ledger_id(number_), label);
     see(sight, "ok");
   }
 

@@ -54,7 +54,9 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "spoil cast send after task call.key", "crowd crowd.size faults.store_write_cost faults.inbox_limit send call.timeout",
     "bus publish listen restart migrate task sleep exclusive throw faults.mailbox_limit faults.topic_buffer_bytes isolate heal",
     "bus publish listen join join.one_seed leave crash flood cut_listener heal faults.reset faults.link_ring_bytes",
-    "bus publish migrate join leave flood config.migration config.redundancy cluster.worker_turn_max cluster.worker_start_max"};
+    "bus publish migrate join leave flood config.migration config.redundancy cluster.worker_turn_max cluster.worker_start_max",
+    "subscriptions send error throw transactional send.routed send.twice send.key send.client repeat crash full_stop",
+    "subscriptions send join leave send.routed send.twice send.client join.unsubscribed worker.entity"};
 // clang-format on
 
 class Generator {
@@ -216,6 +218,7 @@ class Generator {
     if (step.is("sleep receive")) offer(step, "unread", 0.15);
     if (step.is("first_of") && !offer(step, "index", 0.4)) offer(step, "all", 0.5);
     if (step.is("patch")) offer(step, "shared", 0.6);
+    if (step.is("send")) offer(step, "routed", 0.5);
     if (step.is("call") && rng_.chance(0.5)) step.options["to"] = "1";
     if (step.is("call run") && rng_.chance(0.5)) step.options["cancellable"];
     if (!step.is("run")) return step;
@@ -331,7 +334,7 @@ class Generator {
     if (step.is("call cast send")) offer(step, "client", 0.3);
     if (step.is("isolate")) offer(step, "with_store", 0.7);
     if (step.is("join") && rng_.chance(0.5)) step.options["again"];
-    if (step.is("join")) offer(step, "old", 0.5);
+    if (step.is("join")) offer(step, "old", 0.5), offer(step, "unsubscribed", 0.1);
     if (step.is("join") && !has_faults_) offer(step, "one_seed", 0.3);
     if (step.is("listen")) offer(step, "client", 0.5);
     if (step.is("cut_listener")) offer(step, "all", 0.5);
@@ -375,7 +378,9 @@ class Generator {
     if (step.is("after remind send")) offer(step, "far", 0.05, {"delay", "date"});
     if (step.is("after every post spawn monitor")) step.body = script(worker, depth, verb == "spawn");
     if (step.is("call call_all cast send ask publish broadcast remind")) add_handler(step, worker, depth);
-    if (step.is("send")) offer(step, "ms", 0.2, delays);
+    if (step.is("send") && !offer(step, "ms", 0.2, delays) && offer(step, "routed", 0.4))
+      offer(step, "twice", 0.4);
+    if (step.has("routed") && depth == 0 && rng_.chance(0.3)) step.options["awaited"];
     if (step.is("migrate")) step.options["node"] = std::to_string(between(0, 3));
     if (step.is("start ensure"))
       offer(step, "ordinary", 0.1), offer(step, "timeout", 0.3, {"2", "20", "300"});

@@ -165,6 +165,7 @@ struct History {
   std::deque<Action> actions{};
   std::deque<LossReport> reports{};
   std::vector<Listener> listeners{};
+  std::optional<std::vector<Number>> copies{};  ///< as World::copies()
   std::deque<Replay> replays{};
   std::deque<Work> works{};
   std::map<std::string, Moment> first_reached{};   ///< by incarnation and label of a workflow's step

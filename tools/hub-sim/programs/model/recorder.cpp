@@ -1,4 +1,5 @@
 #include "tools/hub-sim/programs/model/recorder.hpp"
+#include <algorithm>
 
 namespace processhub::programs {
 
@@ -7,6 +8,12 @@ namespace {
 /// The functions for all instances and for far times take a struct, whose name is that of the plain handler.
 bool is_typed(const Step& message) {
   return message.has("all") || message.is("call_all") || (message.is("remind") && message.has("far"));
+}
+
+/// A node does not start with a subscription for an entity that could never take its message.
+bool may_be_routed(const Step& step, const Step& receiver) {
+  return step.is("send") && step.has("routed") && !step.has("ms") && !step.has("far") &&
+         !step.has("misfit") && (receiver.has("durable") || !receiver.has("entity"));
 }
 
 }  // namespace
@@ -95,7 +102,43 @@ Envelope Recorder::envelope_of(const Action& action) const {
           step.has("misfit") ? encode(std::string("no order")) : encode(Order{action.message}),
           step.has("key") ? "key" + std::to_string(action.message) : "",
           step.has("node") ? "n" + step.text("node") : "",
-          &step};
+          &step,
+          is_routed(action) ? (step.has("twice") ? "twice." : "once.") + type_of(action.worker) + ".1" : ""};
+}
+
+bool Recorder::is_routed(const Action& action) const {
+  const auto& step = *action.step;
+  return may_be_routed(step, *workers.at(action.worker)) && (action.origin == nullptr || !step.has("key"));
+}
+
+bool Recorder::has_unsubscribed_node() const {
+  return std::ranges::any_of(
+      program.root.body, [](const Step& step) { return step.has("unsubscribed") || step.has("storeless"); });
+}
+
+std::vector<DurableSubscription> Recorder::subscriptions() const {
+  std::vector<DurableSubscription> all;
+  const auto add = [&all](DurableSubscription one) {
+    if (std::ranges::count(all, one) == 0) all.push_back(std::move(one));
+  };
+  const std::function<void(const Step&)> add_for = [&](const Step& step) {
+    if (step.is("workflow"))
+      return add({.topic = "labels.{key}", .message = "post_label", .to = "ledger/{key}"});
+    std::ranges::for_each(step.body, add_for);
+    const int worker = target_of(step);
+    if (!may_be_routed(step, *workers.at(worker))) return;
+    const auto message = handler_name(form_of(step), mark_of(step));
+    add({.topic = "*." + type_of(worker) + ".{key}",
+         .message = message,
+         .to = type_of(worker) + (is_entity(worker) ? "/{key}" : "")});
+    add({.topic = "twice.>", .message = message, .to = kCopiesReceiver});
+  };
+  if (!workers.empty()) add_for(program.root);
+  return all;
+}
+
+ConfirmOptions Envelope::confirm_options() const {
+  return {.timeout = timeout_of(*step), .idempotency_key = key};
 }
 
 bool Recorder::admit(const Step& step) {

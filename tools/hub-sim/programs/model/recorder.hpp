@@ -30,6 +30,8 @@ inline constexpr std::chrono::seconds kCallTimeout{20};
 inline constexpr const char* kTag = "tagged";
 inline constexpr const char* kTopic = "news";
 inline constexpr const char* kFloodTopic = "flood";  ///< only clients subscribe to it
+/// No child has this id, so the second copies of routed messages stay in the store for the auditor.
+inline constexpr const char* kCopiesReceiver = "copies";
 /// A save is rejected if it has a message for this id, or a state of this size.
 inline constexpr const char* kRejectedReceiver = "rejected";
 inline constexpr std::size_t kMaxState = 256 * 1024;
@@ -48,9 +50,11 @@ struct Envelope {
   std::string key{};
   std::string node{};  ///< whose instance a call asks; the options of the call point to it
   const Step* step = nullptr;
+  std::string topic{};  ///< of a `send` that a durable subscription carries; else empty
 
   CallOptions call_options() const;
   SendOptions send_options() const;
+  ConfirmOptions confirm_options() const;
 };
 
 class Recorder {
@@ -66,6 +70,8 @@ class Recorder {
   /// A simulated host that has been killed still runs to the end of its step.
   std::function<bool()> is_in_dead_host = [] { return false; };
   std::function<bool(std::string_view node)> lacks_store = [](std::string_view) { return false; };
+  /// Also a node without a store.
+  std::function<bool(std::string_view node)> lacks_subscriptions = [](std::string_view) { return false; };
   /// How much longer than in the simulator a change may take to reach all nodes. Only the player's thread.
   Moment slack{};
   /// The program has ended: hooks run no script any more.
@@ -84,6 +90,12 @@ class Recorder {
   std::vector<ChildSpec> specs_of(const Action& start) const;
   static StartOptions options_of(const Action& start);
   Envelope envelope_of(const Action& action) const;
+  /// It is a `send` that is published instead, for a durable subscription.
+  bool is_routed(const Action& action) const;
+  /// Some node of the program may lack the durable subscriptions.
+  bool has_unsubscribed_node() const;
+  /// Of every node that has them.
+  std::vector<DurableSubscription> subscriptions() const;
 
   /// Counts an execution of the step. False: it is left out this time. The limit makes every program end.
   bool admit(const Step& step);
