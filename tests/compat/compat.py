@@ -8,6 +8,7 @@ The Python client of OLD asks each node. The demo of OLD runs on new nodes, with
 The clients of NEW subscribe at an old node, and go on at the next one.
 Nodes and Python clients of both exchange publications, also a node that joins later, and a subscriber moves.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
+A cluster of OLD is upgraded and gets a durable subscription, which counts exactly after kill -9.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
 It shares and upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
 A request with an idempotency key is refused, and not applied, if OLD does not know keys.
@@ -18,7 +19,6 @@ import json
 import os
 import shutil
 import signal
-import socket
 import sqlite3
 import subprocess
 import sys
@@ -29,74 +29,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'tools' / 'python'))
 import processhub  # noqa: E402
+from mixed_cluster import NAMES, Cluster, ask, check, run, sources_of  # noqa: E402
+from mixed_topics import add_subscription, exchange_publications, subscribe_at_old_nodes  # noqa: E402
 
-NAMES = ('a', 'b', 'c')
 CHILDREN = 30
 QUESTIONS = (['nodes'], ['list'], ['lookup', 'c-1'], ['tag', 'red'], ['status'], ['digest'], ['moves'],
              ['metadata', 'c-1'], ['dump'])
-
-
-def check(what, good):
-    if not good:
-        raise SystemExit(f'wrong: {what}')
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(('127.0.0.1', 0))
-        return probe.getsockname()[1]
-
-
-class Cluster:
-    def __init__(self, folder):
-        self.folder = Path(folder)
-        self.endpoints = {name: f'tcp://127.0.0.1:{free_port()}' for name in NAMES}
-        self.nodes = {}
-
-    def start(self, name, programs, *more):
-        words = [programs / 'hubd', '--name', name, '--listen', self.endpoints[name],
-                 '--migration', 'hot_swap', '--plugin', programs / 'libcounter.so',
-                 '--plugin', programs / 'libledger.so', *more]
-        for seed in self.endpoints.values():
-            words += ['--seed', seed]
-        with open(self.folder / f'{name}.log', 'a', encoding='utf-8') as log:
-            self.nodes[name] = subprocess.Popen(words, stdout=log, stderr=log)
-        self.wait_until_all(programs, name)
-
-    def wait_until_all(self, programs, name):
-        """Every running node sees every other."""
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            if all(self.sees_all(programs, node) for node in self.nodes):
-                at_rest = ask(programs, self.endpoints[name], ['wait', '--stable'])
-                check('nothing is on its way', at_rest is not None)
-                return
-            time.sleep(0.1)
-        raise SystemExit(f'wrong: the nodes do not come together; their logs are in {self.folder}')
-
-    def sees_all(self, programs, name):
-        nodes = ask(programs, self.endpoints[name], ['nodes'])
-        return len([node for node in nodes or [] if node['state'] == 'up']) == len(self.nodes)
-
-    def stop(self, name):
-        node = self.nodes.pop(name)
-        node.send_signal(signal.SIGTERM)
-        check(f'{name} ends in order', node.wait(60) == 0)
-
-    def end(self):
-        for node in self.nodes.values():
-            node.kill()
-            node.wait()
-
-
-def run(programs, endpoint, *words):
-    words = [programs / 'hubctl', '--connect', endpoint, *words]
-    return subprocess.run(words, capture_output=True, text=True, check=False)
-
-
-def ask(programs, endpoint, words):
-    told = run(programs, endpoint, '--json', *words)
-    return json.loads(told.stdout) if told.returncode == 0 else None
 
 
 class Load(threading.Thread):
@@ -273,10 +211,6 @@ def open_each_format(cluster, new):
         print(f'the new version goes on from {dump.name}')
 
 
-def sources_of(programs):
-    return programs.parents[1]
-
-
 def ask_with_old_python(old, endpoint):
     script = f"""
 import processhub
@@ -289,68 +223,6 @@ with processhub.Client(['{endpoint}']) as client:
     done = subprocess.run([sys.executable, '-B', '-c', script], cwd=sources_of(old) / 'tools' / 'python',
                           capture_output=True, text=True, check=False)
     check(f'the old Python client: {done.stderr}', done.returncode == 0)
-
-
-def subscribe_at_old_nodes(cluster, old, new):
-    program, first = cluster.folder / 'subscriber', cluster.endpoints['a']
-    subprocess.run(['g++', '-std=c++20', Path(__file__).with_name('subscriber.cpp'), '-o', program,
-                    f'-I{sources_of(new)}/core/include', '-DMSGPACK_NO_BOOST',
-                    f'-L{new}', f'-Wl,-rpath,{new}', '-lprocesshub'], check=True)
-    with processhub.Client(first) as python, \
-            subprocess.Popen([program, first], stdout=subprocess.PIPE, text=True) as cpp:
-        python.subscribe('news')
-        said = cpp.stdout.readline()
-        check(f'the new C++ client subscribes: {said}', said == 'subscribed\n')
-        cluster.stop('a')
-        while cpp.poll() is None:  # an old node tells only what comes after the subscription
-            python.publish('news', 'tick', reliable=True)
-            check('the new Python client hears the next node', python.next_message(20))
-        check('the new C++ client hears the next node', cpp.returncode == 0)
-    cluster.start('a', old)
-    print('new clients subscribe at old nodes')
-
-
-def listen(cluster, name, programs):
-    script = Path(__file__).resolve().parents[1] / 'live' / 'clients' / 'python_listener.py'
-    listener = subprocess.Popen([sys.executable, '-B', script, cluster.endpoints[name],
-                                 sources_of(programs) / 'tools' / 'python'],
-                                stdout=subprocess.PIPE, text=True)
-    check('a client subscribes', listener.stdout.readline() == 'subscribed\n')
-    return listener
-
-
-def exchange_publications(cluster, old, new):
-    """Each version publishes for a node of the other, which joins after the first publications."""
-    plugins = {old: cluster.folder / 'liblisteners.so', new: new / 'liblisteners.so'}
-    subprocess.run(['g++', '-std=c++20', '-shared', '-fPIC', sources_of(new) / 'tests/plugins/listeners.cpp',
-                    '-o', plugins[old], f'-I{sources_of(old)}/core/include', '-DWITHOUT_REPORTS',
-                    '-DMSGPACK_NO_BOOST', f'-L{old}', '-lprocesshub'], check=True)
-    first = cluster.endpoints['a']
-    for publisher, joiner in (old, new), (new, old):
-        cluster.start('a', publisher, '--plugin', plugins[publisher])
-        with processhub.Client(first) as client:
-            client.publish('ticks.x', 'tick', [0, ''], reliable=True)
-            time.sleep(0.2)  # a node is owed what is published just before its start
-            cluster.start('b', joiner, '--plugin', plugins[joiner])
-            listeners = [listen(cluster, name, programs) for name in 'ab' for programs in (old, new)]
-            check('a subscriber starts', run(new, first, 'start', 'l', '--type', 'listener').returncode == 0)
-            for number in range(1, 201):
-                client.publish('ticks.x', 'tick', [number, ''], reliable=True)
-                if number % 50 == 0:
-                    moved = run(new, first, 'migrate', 'l', 'ab'[number // 50 % 2])
-                    check(f'it moves: {moved.stderr}', moved.returncode == 0)
-            client.publish('end', 'tick', [0, ''], reliable=True)
-            for listener in listeners:
-                said = listener.communicate(timeout=60)[0]
-                check(f'a client has each publication once: {said}', said == '200 0 0 0\n')
-            deadline = time.monotonic() + 20
-            while (tally := client.call('l', 'count', {}))['last'] < 200 and time.monotonic() < deadline:
-                time.sleep(0.1)
-            check(f'the worker has each once: {tally}', (tally['delivered'], tally['disordered']) == (200, 0))
-            check('it stops', run(new, first, 'stop', 'l').returncode == 0)
-        for name in 'ba':
-            cluster.stop(name)
-    print('old and new nodes and clients exchange publications')
 
 
 def crash_beside_old_node(cluster, old, new):
@@ -427,6 +299,8 @@ def main():
                 share_store(cluster, old, new, store)
             if format_of(old) < format_of(new):
                 upgrade_store(cluster, old, new, store)
+            elif not (sources_of(old) / 'core/api/subscriptions.hpp').exists():
+                add_subscription(cluster, old, new, store)
         refuse_keys(cluster, old, new)
         crash_beside_old_node(cluster, old, new)
         if (sources_of(old) / 'core/protocol/topics/topic_backlog.hpp').exists():
