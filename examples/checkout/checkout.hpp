@@ -1,4 +1,5 @@
-// A checkout as a workflow: reserve the item, wait for approval, and charge the card, or else undo.
+// A checkout as a workflow: reserve the item, wait for approval, charge the card and publish the sale, or
+// else undo.
 #pragma once
 
 #include <processhub/workflow.hpp>
@@ -8,6 +9,7 @@
 #include <string>
 
 #include "payments.hpp"
+#include "sales.hpp"
 #include "stock.hpp"
 
 struct Receipt {
@@ -44,7 +46,10 @@ struct Checkout {
     if (allowed) {
       const auto paid = co_await steps.run(
           "charge", [&](std::string_view key) { return payments.charge(key, steps.id(), order.cents); });
-      if (paid) co_return Receipt{*paid};
+      if (paid) {
+        steps.publish("sale", "sales." + ph::escape_topic_part(order.item), Sale{order.cents});
+        co_return Receipt{*paid};
+      }
       allowed = paid.error();
     }
     steps.send("release", stock, Restock{1});
@@ -56,6 +61,7 @@ struct Checkout {
 inline void add_checkout(ph::WorkerTypes& types, Payments& payments, std::chrono::milliseconds approval_time,
                          std::uint16_t version = 2) {
   types.entity<Stock>("stock", {.durable = true});
+  types.entity<Sales>("sales", {.durable = true});
   types.workflow<Checkout, Approve>("checkout", {.version = version}, [&payments, approval_time] {
     return Checkout{payments, approval_time};
   });

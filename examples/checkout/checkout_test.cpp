@@ -30,13 +30,18 @@ struct Shop {
   const std::filesystem::path folder =
       std::filesystem::temp_directory_path() / ("payments-" + std::to_string(::getpid()));
   Payments payments{folder};
-  ph::testing::Cluster cluster{{.types = types(), .trace_lines = 0, .rebuild_workers = true}};
+  ph::testing::Cluster cluster{
+      {.types = types(),
+       .config = {.subscriptions = {{.topic = "sales.{key}", .message = "sale", .to = "sales/{key}"}}},
+       .trace_lines = 0,
+       .rebuild_workers = true}};
   const Order order{"tea", 450};
 };
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Shop, "an approved order is paid once, though the provider fails and the node dies") {
+TEST_CASE_FIXTURE(Shop,
+                  "an approved order is paid and counted once, though the provider fails and the node dies") {
   REQUIRE(cluster.send("a", "checkout/1", order));
   cluster.run_for(1h);
   cluster.crash("a");
@@ -44,6 +49,8 @@ TEST_CASE_FIXTURE(Shop, "an approved order is paid once, though the provider fai
   REQUIRE(cluster.send("a", "checkout/1", Approve{}));
   CHECK(cluster.call("a", "checkout/1", order, 1min));
   CHECK(std::distance(std::filesystem::directory_iterator(folder), {}) == 1);
+  REQUIRE(cluster.run_until([&] { return cluster.waiting_messages().empty(); }, 1min));
+  CHECK(cluster.call("a", "sales/tea", GetTotal{}).value().count == 1);
   CHECK(cluster.call("a", "checkout/2", order, 1min).error().reason == "sold_out");
 }
 

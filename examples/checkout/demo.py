@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """demo.py BUILD_DIR [--keep]: three nodes on SQLite take orders over HTTP, and all get kill -9 halfway.
 
-The exit code is 0 only if stock and money are exact afterwards. With --keep the nodes run on, with the
+The exit code is 0 only if stock, money and sales are exact afterwards. With --keep the nodes run on, with the
 monitor's page, until Ctrl-C. Nothing that it starts outlives it.
 """
 
@@ -24,6 +24,7 @@ from typing import Any
 ORDERS = 300
 STOCK = 1000
 PATIENCE = 90  # seconds for any one condition
+CONFIG = '[subscription.sales]\ntopic = sales.{key}\nmessage = sale\nto = sales/{key}\n'
 
 
 def wait_for(what: str, condition: Callable[[], Any]) -> Any:
@@ -44,6 +45,7 @@ class Shop(contextlib.ExitStack):
         self.addresses: list[str] = []
         self.gateways: list[str] = []
         self.is_closed = threading.Event()
+        (self.folder / 'shop.ini').write_text(CONFIG)
 
     def run(self, program: str, *arguments: str, **options: Any) -> tuple['subprocess.Popen[str]', str]:
         """The process, and the first line that it prints."""
@@ -60,7 +62,7 @@ class Shop(contextlib.ExitStack):
             log = self.folder / f'{name}.log'
             with log.open('w') as errors:
                 node, address = self.run(
-                    'hubd', f'--name={name}', '--hub.id=shop', '--listen=tcp://127.0.0.1:0',
+                    'hubd', '--config=shop.ini', f'--name={name}', '--hub.id=shop', '--listen=tcp://127.0.0.1:0',
                     '--gateway=127.0.0.1:0', '--store=sqlite:shop.db',
                     f'--plugin={self.build}/libcheckout.so', *(f'--seed={seed}' for seed in self.addresses),
                     stderr=errors)
@@ -139,10 +141,13 @@ def audit(shop: Shop, paid: list[int]) -> None:
     left = STOCK - len(paid)
     # The items of declined orders go back by a sent message.
     wait_for(f'a stock of {left}', lambda: shop.post('call/stock/tea/restock', {'count': 0}) == left)
+    sales = {'count': len(paid), 'cents': sum(map(price_of, paid))}
+    wait_for(f'sales of {sales}', lambda: shop.post('call/sales/tea/get_total', {}) == sales)
     print(f'\n{len(paid)} orders are paid, and {ORDERS - len(paid)} were declined and undone.')
     print(f'    money: {sum(map(price_of, paid)) / 100:.2f} in {len(charged)} payments, '
           f'after {sum(map(len, payments))} attempts: EXACT')
     print(f'    stock: {STOCK} - {len(paid)} = {left}: EXACT')
+    print(f'    sales: {len(paid)} were published, and a durable subscription has counted {sales["count"]}: EXACT')
 
 
 def keep(shop: Shop) -> None:

@@ -72,6 +72,29 @@ void measure_transfers(Bench& bench, const std::string& name, const MakePlace& m
   add_share(bench, fmt::format("transfers among {} entities, {}", accounts, name), rates, floors);
 }
 
+void measure_subscription(Bench& bench, const std::string& name, const MakePlace& make) {
+  constexpr std::uint64_t kAccounts = 1'000;
+  const StoredBank bank(make, kAccounts);
+  auto cluster = bank.start();
+  bank.activate(cluster, 0, kAccounts);
+  const auto microseconds = [&](bool published) {
+    const Json command{{"do", "transfers"},
+                       {"accounts", kAccounts},
+                       {"count", bench.amount(50'000)},
+                       {"published", published}};
+    return 1e6 / cluster.node(0).ask(command).at("rate").get<double>();
+  };
+  std::vector<double> sent;
+  std::vector<double> published;
+  for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
+    sent.push_back(microseconds(false));
+    published.push_back(microseconds(true));
+  }
+  const auto floor = median(sent);
+  bench.report().add({"transfer through a durable subscription, " + name, "us", Better::lower, published,
+                      1.2 * floor, floor, fmt::format("{:.2f} times a send", median(published) / floor)});
+}
+
 void measure_activations(Bench& bench, const std::string& name, const MakePlace& make) {
   const auto count = bench.amount(30'000);
   const auto stored = std::max(bench.amount(1'000'000), count * bench.options().runs);
@@ -225,6 +248,7 @@ void measure_distant(Bench& bench) {
 void add_entity_cases(std::vector<Case>& cases) {
   add_for_each_store(cases, "entities", true, measure_rates);
   add_for_each_store(cases, "keys-views", true, measure_keys_and_views);
+  add_for_each_store(cases, "subscription", true, measure_subscription);
   cases.push_back({"distant", true, measure_distant});
   add_for_each_store(cases, "dormant", false, measure_stored);
   add_for_each_store(cases, "active", false, measure_active);

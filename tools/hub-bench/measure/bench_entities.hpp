@@ -16,6 +16,11 @@ struct Transfer {
   std::string to{};
   PROCESSHUB_FIELDS(to)
 };
+/// A transfer whose credit a durable subscription carries.
+struct PublishedTransfer {
+  std::string topic{};
+  PROCESSHUB_FIELDS(topic)
+};
 struct Refill {
   PROCESSHUB_FIELDS()
 };
@@ -33,7 +38,7 @@ class Purse : public Worker {
  public:
   static void handlers(Handlers<Purse>& h) {
     h.on<&Purse::transfer>().on<&Purse::credit>().on<&Purse::look>().on<&Purse::refill>();
-    h.on<&Purse::pay>(transactional);
+    h.on<&Purse::pay>(transactional).on<&Purse::publish_transfer>();
   }
   std::int64_t& state() { return cents_; }
 
@@ -41,6 +46,11 @@ class Purse : public Worker {
   Echoed transfer(const Transfer& m) {
     --cents_;
     ctx().send(m.to, Credit{});
+    return {};
+  }
+  Echoed publish_transfer(const PublishedTransfer& m) {
+    --cents_;
+    ctx().publish(m.topic, Credit{});
     return {};
   }
   void credit(const Credit& /*unused*/) {

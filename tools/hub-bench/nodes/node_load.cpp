@@ -149,8 +149,11 @@ Json NodeProgram::transfers(const Json& command) {
   Walk to{from.rows, kScatter};
   own_slot().handled = 0;
   const auto since = now_ns();
-  pipeline(count, kEntityCalls,
-           [&] { return hub_->call<Echoed>(purse_id(from.next()), Transfer{purse_id(to.next())}); });
+  pipeline(count, kEntityCalls, [&, publishes = command.value("published", false)] {
+    const auto payer = purse_id(from.next());
+    return publishes ? hub_->call<Echoed>(payer, PublishedTransfer{"credits." + std::to_string(to.next())})
+                     : hub_->call<Echoed>(payer, Transfer{purse_id(to.next())});
+  });
   wait_handled(own_slot(), count);
   return {{"rate", per_second(count, since)}};
 }

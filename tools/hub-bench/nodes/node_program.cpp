@@ -100,6 +100,8 @@ Json NodeProgram::hub(const Json& command) {
   config.seeds = command.at("seeds").get<std::vector<std::string>>();
   config.weight = command.value("weight", 1.0);
   config.store = command.at("store");
+  if (!config.store.empty())
+    config.subscriptions = {{.topic = "credits.{key}", .message = "credit", .to = "purse/{key}"}};
   config.drain_timeout = kRequestLimit;
   config.log_level = "error";
   config.activation_rate = config.max_active_entities;
