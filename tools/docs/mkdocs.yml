@@ -66,6 +66,7 @@ nav:
           - guide/python.md
           - guide/http.md
           - guide/topics.md
+          - guide/durable-subscriptions.md
           - guide/hooks.md
           - guide/when-a-worker-crashes.md
           - guide/workers-in-processes.md
