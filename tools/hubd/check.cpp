@@ -15,6 +15,7 @@
 #include "core/config/environment.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
+#include "core/runtime/hosts/os/host_command.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
@@ -54,6 +55,13 @@ HubConfig silent(HubConfig hub) {
   const auto counts = HostCounts::parse(std::exchange(hub.hosts_per_type, "0"), hub.max_hosts).value();
   for (const auto& [type, count] : counts.by_type) hub.hosts_per_type += "," + type + "=0";
   return hub;
+}
+
+/// Entities and the receivers of subscriptions may have types that only host_command offers.
+Result<WorkerTypes> with_types_of_host(const HubConfig& hub, WorkerTypes types) {
+  if (hub.entities.empty() && hub.subscriptions.empty()) return types;
+  if (auto added = runtime::add_types_of_host_command(types, hub); !added) return added.error();
+  return types;
 }
 
 Result<void> try_metrics(const std::string& address) {
@@ -201,7 +209,9 @@ Result<void> verify(const NodeConfig& config, const config::Places& places) {
   const auto loaded = prepare(listening, places);
   if (!loaded) return loaded.error();
   for (const auto& hub : listening.hubs) {
-    if (auto ok = check_hub(hub, loaded->types, loaded->strategies, loaded->hooks); !ok)
+    const auto types = with_types_of_host(hub, loaded->types);
+    if (!types) return of_hub(hub, places, types.error());
+    if (auto ok = check_hub(hub, *types, loaded->strategies, loaded->hooks); !ok)
       return of_hub(hub, places, ok.error());
   }
   return {};
@@ -221,8 +231,10 @@ Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config
   if (auto ok = check_stores(config, places); !ok) return ok.error();
   auto doubts = loaded->types.doubts();
   for (const auto& hub : config.hubs) {
-    for (auto& doubt : doubts_about_entities(loaded->types, hub)) doubts.push_back(std::move(doubt));
-    for (const auto& doubt : doubts_about_subscriptions(loaded->types, hub))
+    const auto types = with_types_of_host(hub, loaded->types);
+    if (!types) return of_hub(hub, places, types.error());
+    for (auto& doubt : doubts_about_entities(*types, hub)) doubts.push_back(std::move(doubt));
+    for (const auto& doubt : doubts_about_subscriptions(*types, hub))
       doubts.push_back(places.of(hub.hub_id, doubt) + doubt);
   }
   return doubts;
