@@ -92,17 +92,37 @@ std::vector<std::string> Subscriptions::messages() const {
   return names;
 }
 
+Subscriptions::Subscriptions(std::span<const DurableSubscription> all) : rules_(all.begin(), all.end()) {
+  for (std::size_t i = 0; i < rules_.size(); ++i) {
+    const auto& pattern = rules_[i].pattern();
+    const auto wildcard = pattern.find_first_of("*>");
+    by_prefix_.emplace(
+        wildcard == std::string::npos ? pattern : pattern.substr(0, pattern.rfind('.', wildcard) + 1), i);
+  }
+}
+
+std::vector<const Subscriptions::Rule*> Subscriptions::matching(std::string_view topic,
+                                                                std::string_view message) const {
+  std::vector<const Rule*> found;
+  for (std::size_t length = 0; length <= topic.size() && !rules_.empty(); ++length) {
+    if (length != 0 && length != topic.size() && topic[length - 1] != '.') continue;
+    for (auto [next, end] = by_prefix_.equal_range(topic.substr(0, length)); next != end; ++next)
+      if (const auto& rule = rules_[next->second]; rule.matches(topic, message)) found.push_back(&rule);
+  }
+  std::ranges::sort(found);
+  return found;
+}
+
 Result<CopiesPtr> Subscriptions::copies_of(std::string_view topic, std::string_view message,
                                            std::string_view body, detail::LabelledBody labelled) const {
   std::vector<std::string> receivers;
   const auto refusal = [topic](const std::string& why) {
     return Error{ErrorCode::invalid, "topic '" + shortened(topic) + "': " + why};
   };
-  for (const auto& rule : rules_) {
-    if (!rule.matches(topic, message)) continue;
-    auto receiver = rule.receiver_of(topic);
+  for (const auto* rule : matching(topic, message)) {
+    auto receiver = rule->receiver_of(topic);
     if (const auto good = check_stored_name("the receiver's id", receiver); !good)
-      return refusal(describe_subscription(rule.written()) + ": " + good.error().message);
+      return refusal(describe_subscription(rule->written()) + ": " + good.error().message);
     if (std::ranges::count(receivers, receiver) == 0) receivers.push_back(std::move(receiver));
   }
   if (receivers.empty()) return CopiesPtr();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -49,9 +50,11 @@ class Subscriptions {
     std::uint64_t hash_;
   };
 
-  explicit Subscriptions(std::span<const DurableSubscription> all) : rules_(all.begin(), all.end()) {}
+  explicit Subscriptions(std::span<const DurableSubscription> all);
 
   const std::vector<Rule>& rules() const { return rules_; }
+  /// The rules that match, in their order. It tries only those whose leading tokens fit the topic.
+  std::vector<const Rule*> matching(std::string_view topic, std::string_view message) const;
   /// The names of the messages that may be stored.
   std::vector<std::string> messages() const;
   /// An error: a receiver's id or the stored body is too long, so nothing may be published.
@@ -60,6 +63,8 @@ class Subscriptions {
 
  private:
   std::vector<Rule> rules_;
+  /// The index of each rule, by the text of its pattern before the first wildcard.
+  std::multimap<std::string, std::size_t, std::less<>> by_prefix_{};
 };
 
 /// "subscription 'stock'", or with its topic if it has no name.

@@ -87,6 +87,7 @@ bool ClientDriver::has_queued_requests() const {
 
 void ClientDriver::turn() {
   PH_CHECK(!has_ended_);
+  topics_.post_if_idle(callbacks());
   std::deque<ClientRequest> requests;
   UniqueLock lock(mutex_);
   requests.swap(queue_);

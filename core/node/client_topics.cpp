@@ -6,9 +6,14 @@
 namespace processhub::runtime {
 
 namespace {
+constexpr std::size_t kWorthWaking = 1'024;
+constexpr std::size_t kBytesWorthWaking = 256 << 10;
+
 std::size_t size_of(const TopicMessage& message) {
   return message.topic.size() + message.message.size() + message.body.size();
 }
+
+protocol::Subscriber subscriber_of(SubscriptionId id) { return {protocol::SubscriberKind::program, id}; }
 }  // namespace
 
 SubscriptionId ClientTopics::add(std::string pattern, Handler handler, MissedHandler on_missed) {
@@ -16,6 +21,7 @@ SubscriptionId ClientTopics::add(std::string pattern, Handler handler, MissedHan
   const LockGuard lock(mutex_);
   const auto id = ++last_subscription_;
   if (++patterns_[pattern] == 1) changed_patterns_.insert(pattern);
+  tree_.add(subscriber_of(id), pattern);
   auto& subscription = subscriptions_[id];
   subscription.pattern = std::move(pattern);
   subscription.losses.set_reporting(static_cast<bool>(on_missed));
@@ -33,6 +39,7 @@ void ClientTopics::remove(SubscriptionId id) {
     changed_patterns_.insert(pattern->first);
     patterns_.erase(pattern);
   }
+  tree_.remove_all(subscriber_of(id));
   subscriptions_.erase(known);
 }
 
@@ -65,8 +72,8 @@ std::size_t ClientTopics::deliver(protocol::TopicNews news, CallbackRunner& call
   {
     const LockGuard lock(mutex_);
     const bool is_over_bytes = waiting_bytes_ >= kMostWaitingBytes;  // the subscriptions share one body
-    for (auto& [id, subscription] : subscriptions_) {
-      if (!topic_matches(subscription.pattern, message->topic)) continue;
+    for (const auto& [kind, id] : tree_.match(message->topic)) {
+      auto& subscription = subscriptions_.at(id);
       if (is_over_bytes || waiting_.size() >= kMostWaiting) {
         note_loss(id, subscription, [&](Losses& losses) { losses.drop(*message); });
         ++dropped;
@@ -75,6 +82,7 @@ std::size_t ClientTopics::deliver(protocol::TopicNews news, CallbackRunner& call
         waiting_bytes_ += size_of(*message);
       }
     }
+    if (waiting_.size() < kWorthWaking && waiting_bytes_ < kBytesWorthWaking) return dropped;
   }
   post_if_idle(callbacks);
   return dropped;
@@ -84,9 +92,9 @@ std::size_t ClientTopics::deliver(protocol::TopicNews news, CallbackRunner& call
 void ClientTopics::report(const Missed& loss, CallbackRunner& callbacks) {
   {
     const LockGuard lock(mutex_);
-    for (auto& [id, subscription] : subscriptions_)
-      if (!loss.exact || topic_matches(subscription.pattern, loss.topic))
-        note_loss(id, subscription, [&](Losses& losses) { losses.add_report(loss); });
+    const auto add = [&](Losses& losses) { losses.add_report(loss); };
+    for (const auto& [kind, id] : loss.exact ? tree_.match(loss.topic) : tree_.subscribers())
+      note_loss(id, subscriptions_.at(id), add);
   }
   post_if_idle(callbacks);
 }

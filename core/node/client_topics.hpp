@@ -17,6 +17,7 @@
 #include "core/base/home_process.hpp"
 #include "core/base/mutex.hpp"
 #include "core/node/environment.hpp"
+#include "core/protocol/topics/topic_tree.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/topic.hpp"
 
@@ -36,8 +37,10 @@ class ClientTopics {
   protocol::SubscribeArgs patterns(bool changes);
 
   // -- the client's thread
-  /// Returns the number of subscriptions for which the publication was dropped.
+  /// Returns the number of subscriptions for which the publication was dropped. Its handlers may wait for
+  /// post_if_idle(), so that the callback thread is not woken for each publication.
   std::size_t deliver(protocol::TopicNews news, CallbackRunner& callbacks);
+  void post_if_idle(CallbackRunner& callbacks);
   /// A loss before this queue. An inexact one concerns all subscriptions.
   void report(const Missed& loss, CallbackRunner& callbacks);
   /// A handler runs or is posted, so a task that is posted now waits for it.
@@ -71,7 +74,6 @@ class ClientTopics {
   /// Runs `count`, and queues the subscription's reports if they are its first.
   template <class Count>
   void note_loss(SubscriptionId id, Subscription& subscription, Count count) PH_REQUIRES(mutex_);
-  void post_if_idle(CallbackRunner& callbacks);
   void run_task(CallbackRunner& callbacks);
   /// False: nothing waits.
   bool run_next();
@@ -79,7 +81,8 @@ class ClientTopics {
 
   const HomeProcess home_{};
   mutable Mutex mutex_{};
-  std::map<SubscriptionId, Subscription> subscriptions_ PH_GUARDED_BY(mutex_){};
+  HashMap<SubscriptionId, Subscription> subscriptions_ PH_GUARDED_BY(mutex_){};
+  protocol::TopicTree tree_ PH_GUARDED_BY(mutex_){};  ///< the key of a subscriber is its id
   std::map<std::string, std::uint32_t> patterns_ PH_GUARDED_BY(mutex_){};  ///< with their number of uses
   std::set<std::string> changed_patterns_ PH_GUARDED_BY(mutex_){};
   SubscriptionId last_subscription_ PH_GUARDED_BY(mutex_) = 0;

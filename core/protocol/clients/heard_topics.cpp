@@ -12,9 +12,16 @@ constexpr std::size_t kMostNumbers = 100'000;
 
 void HeardTopics::want(const SubscribeArgs& args, Time now) {
   std::map<std::string, Time> before;
-  if (!args.change) before.swap(since_);
-  for (const auto& pattern : args.gone) since_.erase(pattern);
+  if (!args.change) {
+    before.swap(since_);
+    patterns_.remove_all({});
+  }
+  for (const auto& pattern : args.gone) {
+    since_.erase(pattern);
+    patterns_.remove({}, pattern);
+  }
   for (const auto& pattern : args.patterns) {
+    patterns_.add({}, pattern);
     const auto known = before.find(pattern);
     since_.try_emplace(pattern, known == before.end() ? now : known->second);
   }
@@ -26,23 +33,28 @@ SubscribeArgs HeardTopics::resume(Time greeted) const {
     args.patterns.push_back(pattern);
     args.ages.push_back(std::max(greeted - since, Duration::zero()).count());
   }
-  for (const auto& [stream, order] : orders_) {
-    const auto& [publisher, reliable] = stream;
-    if (reliable) args.had.push_back({std::string(publisher.name()), publisher.incarnation(), order});
+  for (const auto& [key, stream] : streams_) {
+    const auto& [publisher, reliable] = key;
+    if (reliable && stream.order != 0)
+      args.had.push_back({std::string(publisher.name()), publisher.incarnation(), stream.order});
   }
   return args;
 }
 
-HeardTopics::Last& HeardTopics::last_of(NodeId publisher, bool reliable, const std::string& topic) {
-  if (numbers_.size() >= kMostNumbers) numbers_.clear();
-  return numbers_[{publisher, reliable, topic}];
+HeardTopics::Last& HeardTopics::last_of(Stream& stream, const std::string& topic) {
+  if (const auto known = stream.numbers.find(topic); known != stream.numbers.end()) return known->second;
+  if (++numbers_ > kMostNumbers) {
+    for (auto& [key, one] : streams_) one.numbers.clear();
+    numbers_ = 1;
+  }
+  return stream.numbers[topic];
 }
 
 std::optional<std::uint64_t> HeardTopics::take(TopicNews& news, Time now) {
-  auto& order = orders_[{news.publisher, news.reliable}];
-  if (news.order <= order) return std::nullopt;
-  order = news.order;
-  const auto last = std::exchange(last_of(news.publisher, news.reliable, news.topic), {news.number, now});
+  auto& stream = streams_[{news.publisher, news.reliable}];
+  if (news.order <= stream.order) return std::nullopt;
+  stream.order = news.order;
+  const auto last = std::exchange(last_of(stream, news.topic), {news.number, now});
   if (last.number != 0 && news.number > last.number) {
     const auto gap = news.number - last.number - 1;
     if (gap == 0 || is_wanted_since(news.topic, last.came)) news.missed = gap;
@@ -53,12 +65,12 @@ std::optional<std::uint64_t> HeardTopics::take(TopicNews& news, Time now) {
 std::vector<Missed> HeardTopics::take(const TopicGap& gap) {
   std::uint64_t had = 0;
   if (gap.publisher && gap.upto != 0) {
-    auto& order = orders_[{gap.publisher, gap.reliable}];
+    auto& order = streams_[{gap.publisher, gap.reliable}].order;
     had = std::exchange(order, std::max(order, gap.upto));
   }
   auto losses = gap.losses_after(had);
   for (const auto& loss : losses)
-    if (loss.exact) last_of(loss.publisher, loss.reliable, loss.topic).reported += loss.count;
+    if (loss.exact) last_of(streams_[{loss.publisher, loss.reliable}], loss.topic).reported += loss.count;
   return losses;
 }
 
@@ -79,9 +91,7 @@ std::vector<Missed> HeardTopics::take_losses_of_move() {
 
 /// What is published between two subscriptions is not missed.
 bool HeardTopics::is_wanted_since(const std::string& topic, Time then) const {
-  return std::ranges::any_of(since_, [&](const auto& wanted) {
-    return wanted.second <= then && topic_matches(wanted.first, topic);
-  });
+  return patterns_.matches({}, topic, [&](const std::string& pattern) { return since_.at(pattern) <= then; });
 }
 
 }  // namespace processhub::protocol

@@ -7,10 +7,11 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
+#include "core/base/containers.hpp"
+#include "core/protocol/topics/topic_tree.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/message.hpp"
@@ -75,13 +76,18 @@ class HeardTopics {
     Time came{};
     std::uint64_t reported = 0;  ///< by gaps, since then
   };
-  Last& last_of(NodeId publisher, bool reliable, const std::string& topic);
+  /// The newest publication of one publisher and kind, and that of each topic.
+  struct Stream {
+    std::uint64_t order = 0;
+    HashMap<std::string, Last> numbers{};
+  };
+  Last& last_of(Stream& stream, const std::string& topic);
   bool is_wanted_since(const std::string& topic, Time then) const;
 
   std::map<std::string, Time> since_{};
-  // The newest of each publisher, and under each topic; reliable ones for themselves.
-  std::map<std::pair<NodeId, bool>, std::uint64_t> orders_{};
-  std::map<std::tuple<NodeId, bool, std::string>, Last> numbers_{};
+  TopicTree patterns_{};  ///< those of `since_`
+  std::map<std::pair<NodeId, bool>, Stream> streams_{};
+  std::size_t numbers_ = 0;  ///< in all streams
   bool node_reports_losses_ = false;
   bool may_lack_lossy_ = false;
   bool may_lack_reliable_ = false;

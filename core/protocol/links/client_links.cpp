@@ -47,8 +47,10 @@ void ClientLinks::on_hello(RouteId route, const PrincipalPtr& who, const Hello& 
   if (!make_room(h)) return refuse_one_too_many(route, h);
   auto nonce = handshake_.fresh_nonce();
   auto id = session_id(nonce, h.nonce, ctx_.self().hash(), h.self.id.hash());
-  clients_.try_emplace(id, Client{route, LinkSession(id, handshake_.limits()), ctx_.now, ctx_.now, false, who,
-                                  h.reports_losses});
+  if (contains(id)) return;  // it repeats its hello, which then gets another id
+  by_route_.emplace(route, id);
+  by_key_[id] = clients_.insert(clients_.end(), Client{route, LinkSession(id, handshake_.limits()), ctx_.now,
+                                                       ctx_.now, false, who, h.reports_losses});
   auto answer = handshake_.own_hello();
   answer.nonce = nonce;
   answer.clock = ctx_.now;
@@ -59,18 +61,20 @@ void ClientLinks::on_hello(RouteId route, const PrincipalPtr& who, const Hello& 
 }
 
 Time ClientLinks::greeted(std::uint64_t client) const {
-  const auto found = clients_.find(client);
-  return found == clients_.end() ? ctx_.now : found->second.greeted;
+  const auto found = by_key_.find(client);
+  return found == by_key_.end() ? ctx_.now : found->second->greeted;
 }
 
 void ClientLinks::announce_leave() {
   leaving_ = true;
-  for (auto& [id, client] : clients_) client.session.send(Lane::control, Leaving{ctx_.self(), 0});
+  for (auto& client : clients_) {
+    touch(client);
+    client.session.send(Lane::control, Leaving{ctx_.self(), 0});
+  }
 }
 
 bool ClientLinks::all_gone() const {
-  return std::none_of(clients_.begin(), clients_.end(), [&](const auto& entry) {
-    const auto& client = entry.second;
+  return std::none_of(clients_.rbegin(), clients_.rend(), [&](const Client& client) {
     const bool may_call =
         client.calls || client.session.has_gap() || client.session.queued_bytes(Lane::control) > 0;
     return may_call && ctx_.now - client.last_heard < kQuietClient;
@@ -80,11 +84,8 @@ bool ClientLinks::all_gone() const {
 /// Clients may go without a goodbye, so the one that is silent longest makes room. One that is heard stays.
 bool ClientLinks::make_room(const Hello& newcomer) {
   if (clients_.size() < kMaxClients) return true;
-  const auto idle = std::min_element(clients_.begin(), clients_.end(), [](const auto& a, const auto& b) {
-    return a.second.last_heard < b.second.last_heard;
-  });
-  if (ctx_.now - idle->second.last_heard >= kQuietClient) {
-    on_goodbye(idle->first);
+  if (const auto& idle = clients_.front(); ctx_.now - idle.last_heard >= kQuietClient) {
+    on_goodbye(idle.session.id());
     return true;
   }
   return newcomer.one_node && clients_.size() < kMaxClients + kPlacesOfTools;
@@ -99,18 +100,20 @@ void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
 }
 
 bool ClientLinks::on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest) {
-  const auto found = clients_.find(header.session);
-  if (found == clients_.end()) return false;
-  auto& client = found->second;
+  const auto found = by_key_.find(header.session);
+  if (found == by_key_.end()) return false;
+  auto& client = *found->second;
   // A session has the rights of its hello. A connection with another key, or with changed rights, needs its
   // own.
   if (&sender != client.who.get() && (sender.key != client.who->key || sender.rights != client.who->rights))
     return false;
   client.last_heard = ctx_.now;
-  const auto deliver = [this, found](const Part& part) { on_part(found->first, found->second, part); };
-  const auto skim = [this, found](std::string_view parts) {
-    const auto rest_of_parts = events_.on_client_parts(found->first, *found->second.who, parts);
-    if (rest_of_parts.size() != parts.size()) found->second.calls = true;
+  clients_.splice(clients_.end(), clients_, found->second);
+  touch(client);
+  const auto deliver = [this, &client](const Part& part) { on_part(client.session.id(), client, part); };
+  const auto skim = [this, &client](std::string_view parts) {
+    const auto rest_of_parts = events_.on_client_parts(client.session.id(), *client.who, parts);
+    if (rest_of_parts.size() != parts.size()) client.calls = true;
     return rest_of_parts;
   };
   if (!client.session.on_frame(ctx_.now, header, rest, deliver, skim)) on_goodbye(header.session);
@@ -149,13 +152,13 @@ bool ClientLinks::may_send(Client& client, const CallRequest& call) {
 
 Result<void> ClientLinks::authorize(std::uint64_t key, MessageVerb verb, std::string_view to,
                                     std::string_view message) {
-  auto& client = clients_.at(key);
+  auto& client = *by_key_.at(key);
   const auto no = processhub::authorize(*client.who, verb, to, message);
   return no ? note_refused(client, *no) : Result<void>();
 }
 
 Result<void> ClientLinks::authorize_subscription(std::uint64_t key, std::span<const std::string> patterns) {
-  auto& client = clients_.at(key);
+  auto& client = *by_key_.at(key);
   auto no = refusal(*client.who, Right::subscribe, "subscribe");
   for (const auto& pattern : patterns)
     if (!no) no = topic_refusal(*client.who, Right::subscribe, "subscribe", pattern);
@@ -171,25 +174,55 @@ const Error& ClientLinks::note_refused(Client& client, const Error& why) {
   return why;
 }
 
+void ClientLinks::on_goodbye(std::uint64_t key) {
+  const auto known = by_key_.extract(key);
+  if (!known) return;
+  const auto client = known.mapped();
+  by_route_.erase({client->route, key});
+  due_.erase({client->due, key});
+  clients_.erase(client);
+  events_.on_client_gone(key);
+}
+
 /// A connection has several sessions if its hello was repeated.
 void ClientLinks::on_route_closed(RouteId route) {
-  std::vector<std::uint64_t> ended;
-  for (const auto& [id, client] : clients_)
-    if (client.route == route) ended.push_back(id);
-  for (const auto id : ended) on_goodbye(id);
+  for (auto next = by_route_.lower_bound({route, 0}); next != by_route_.end() && next->first == route;)
+    on_goodbye((next++)->second);
 }
 
 void ClientLinks::tick() {
-  for (auto next = clients_.begin(); next != clients_.end();)
-    if (const auto client = next++; ctx_.now - client->second.last_heard > kClientIdle)
-      on_goodbye(client->first);
+  while (!clients_.empty() && ctx_.now - clients_.front().last_heard > kClientIdle)
+    on_goodbye(clients_.front().session.id());
 }
 
-void ClientLinks::flush() {
-  for (auto& client : clients_)
-    client.second.session.flush(ctx_.now, [&](Bytes frame) {
-      ctx_.emit(effect::SendRoute{client.second.route, std::move(frame)});
+std::span<const std::uint64_t> ClientLinks::touched() {
+  for (auto due = due_.begin(); due != due_.end() && due->first <= ctx_.now; ++due)
+    touch(*by_key_.at(due->second));
+  return touched_;
+}
+
+void ClientLinks::flush_touched() {
+  for (const auto key : touched()) {
+    const auto known = by_key_.find(key);
+    if (known == by_key_.end()) continue;
+    auto& client = *known->second;
+    client.session.flush(ctx_.now, [&](Bytes frame) {
+      ctx_.emit(effect::SendRoute{client.route, std::move(frame)});
     });
+    reschedule(client);
+  }
+  touched_.clear();
+}
+
+/// Each frame of a busy client postpones its deadline. One needless wake-up is cheaper than following that.
+void ClientLinks::reschedule(Client& client) {
+  client.is_touched = false;
+  const auto due = client.session.next_deadline();
+  const bool is_postponed = due != kNever && due > client.due && client.due > ctx_.now;
+  if (due == client.due || is_postponed) return;
+  due_.erase({std::exchange(client.due, due), client.session.id()});
+  if (due != kNever) due_.emplace(due, client.session.id());
+  PH_CHECK(due_.size() <= clients_.size());
 }
 
 }  // namespace processhub::protocol

@@ -1,11 +1,16 @@
 // ClientLinks: the sessions of this node with clients, such as hubctl. Each runs over the route that its
-// hello came on, and is identified by its session id. Loop thread.
+// hello came on, and is identified by its session id. A turn visits only the clients that it has touched, and
+// those with a deadline. Loop thread.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
-#include <map>
+#include <list>
+#include <set>
+#include <span>
+#include <utility>
+#include <vector>
 
+#include "core/base/containers.hpp"
 #include "core/protocol/links/handshake.hpp"
 #include "core/protocol/wire/call_views.hpp"
 
@@ -30,17 +35,19 @@ class ClientLinks {
     auto* session = sending_to(client, reply);
     return session != nullptr && session->give(Lane::data, reply, how);
   }
-  /// Null: the client has gone.
+  /// For sending: it is flushed in this turn. Null: the client has gone.
   LinkSession* session_of(std::uint64_t client) {
-    const auto it = clients_.find(client);
-    return it == clients_.end() ? nullptr : &it->second.session;
+    const auto known = by_key_.find(client);
+    if (known == by_key_.end()) return nullptr;
+    touch(*known->second);
+    return &known->second->session;
   }
-  bool contains(std::uint64_t client) const { return clients_.contains(client); }
+  bool contains(std::uint64_t client) const { return by_key_.contains(client); }
   /// Of a client that has not gone: who it is, and the same as the extension of its calls.
-  const CallerPtr& caller_of(std::uint64_t client) const { return clients_.at(client).caller; }
-  std::string_view extension_of(std::uint64_t client) const { return clients_.at(client).extension; }
-  std::string name_of(std::uint64_t client) const { return clients_.at(client).who->str(); }
-  bool asks_for_losses(std::uint64_t client) const { return clients_.at(client).asks_for_losses; }
+  const CallerPtr& caller_of(std::uint64_t client) const { return by_key_.at(client)->caller; }
+  std::string_view extension_of(std::uint64_t client) const { return by_key_.at(client)->extension; }
+  std::string name_of(std::uint64_t client) const { return by_key_.at(client)->who->str(); }
+  bool asks_for_losses(std::uint64_t client) const { return by_key_.at(client)->asks_for_losses; }
   /// The rights for a request whose arguments its receiver has decoded. A refusal is logged.
   Result<void> authorize(std::uint64_t key, MessageVerb verb, std::string_view to, std::string_view message);
   Result<void> authorize_subscription(std::uint64_t key, std::span<const std::string> patterns);
@@ -59,18 +66,16 @@ class ClientLinks {
   /// False: the session is not a client's.
   bool on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest);
   /// Every session ends here.
-  void on_goodbye(std::uint64_t client) {
-    if (clients_.erase(client) != 0) events_.on_client_gone(client);
-  }
+  void on_goodbye(std::uint64_t key);
   /// A session ends with its connection.
   void on_route_closed(RouteId route);
   void tick();
-  void flush();
-  Time next_deadline() const {
-    Time due = kNever;
-    for (const auto& [key, client] : clients_) due = std::min(due, client.session.next_deadline());
-    return due;
+  /// The clients that flush() will visit. Only their sessions can have gained room. Some may have gone.
+  std::span<const std::uint64_t> touched();
+  void flush() {
+    if (!touched_.empty() || next_deadline() <= ctx_.now) flush_touched();
   }
+  Time next_deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
 
  private:
   struct Client {
@@ -84,8 +89,15 @@ class ClientLinks {
     CallerPtr caller = who->caller();
     Bytes extension = extension_bytes(caller.get(), nullptr);
     std::uint64_t refused = 0;  ///< messages
+    Time due = kNever;          ///< its entry in `due_`
+    bool is_touched = false;
   };
 
+  void touch(Client& client) {
+    if (!std::exchange(client.is_touched, true)) touched_.push_back(client.session.id());
+  }
+  void flush_touched();
+  void reschedule(Client& client);
   template <class M>
   LinkSession* sending_to(std::uint64_t client, const M& message) {
     auto* session = session_of(client);
@@ -101,7 +113,11 @@ class ClientLinks {
   Context& ctx_;
   LinkEvents& events_;
   Handshake& handshake_;
-  std::map<std::uint64_t, Client> clients_{};
+  std::list<Client> clients_{};  ///< the one that has been silent longest comes first
+  HashMap<std::uint64_t, std::list<Client>::iterator> by_key_{};
+  std::set<std::pair<RouteId, std::uint64_t>> by_route_{};
+  std::vector<std::uint64_t> touched_{};
+  std::set<std::pair<Time, std::uint64_t>> due_{};
   std::uint64_t refused_as_too_many_ = 0;
   bool leaving_ = false;
   bool closed_ = false;

@@ -1,5 +1,6 @@
 #include "core/protocol/links/lane_queue.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -16,9 +17,9 @@ constexpr std::size_t kLongestPiece = kFrameTarget + 512;
 
 std::uint64_t bit(LaneQueue::Flow flow) { return std::uint64_t{1} << flow; }
 
-Bytes new_frame() {
+Bytes new_frame(std::size_t expected_size = 0) {
   Bytes frame;
-  frame.reserve(kFirstRoom);
+  frame.reserve(std::max(kFirstRoom, expected_size));
   frame.resize(kSessionHeaderSize, '\0');
   return frame;
 }
@@ -44,15 +45,23 @@ Bytes& LaneQueue::frame_for(Flow flow, std::size_t size) {
   auto& queue = open(flow);
   const auto longest = flow == kLast ? kLongestOutsideFlows : kLongestFrame;
   if (queue.empty() || queue.back().uncut || queue.back().bytes.size() + size > longest)
-    queue.push_back({new_frame(), nullptr});
+    queue.push_back({new_frame(flow == kFeed ? last_feed_frame_ : 0), nullptr});
   return queue.back().bytes;
 }
 
 void LaneQueue::push(Flow flow, std::uint16_t kind, std::string_view body) {
-  if (is_long(body)) return push_long(flow, kind, {}, Bytes(body));
+  if (is_long(body)) return push_long(flow, kind, {}, std::make_shared<const Bytes>(body));
   auto& frame = frame_for(flow, kPartHeaderSize + body.size());
   put_part_header(frame, kind, static_cast<std::uint32_t>(body.size()));
   frame.append(body);
+}
+
+void LaneQueue::push_short(Flow flow, std::uint16_t kind, const std::array<std::string_view, 3>& pieces) {
+  const auto size = pieces[0].size() + pieces[1].size() + pieces[2].size();
+  PH_CHECK(kPartHeaderSize + size <= kFrameTarget);
+  auto& frame = frame_for(flow, kPartHeaderSize + size);
+  put_part_header(frame, kind, static_cast<std::uint32_t>(size));
+  for (const auto piece : pieces) frame.append(piece);
 }
 
 char* LaneQueue::push_parts(Flow flow, std::string_view parts) {
@@ -61,24 +70,27 @@ char* LaneQueue::push_parts(Flow flow, std::string_view parts) {
   return frame.append(parts).data() + at;
 }
 
-void LaneQueue::push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail) {
+void LaneQueue::push_long(Flow flow, std::uint16_t kind, std::string_view head,
+                          std::shared_ptr<const Bytes> body, std::string_view end) {
   Bytes start;
-  put_part_header(start, kind, static_cast<std::uint32_t>(head.size() + tail.size()));
+  put_part_header(start, kind, static_cast<std::uint32_t>(head.size() + body->size() + end.size()));
   start.append(head);
-  open(flow).push_back({std::move(start), std::make_unique<Uncut>(Uncut{std::move(tail), 0})});
+  open(flow).push_back({std::move(start), std::make_unique<Uncut>(Uncut{std::move(body), Bytes(end), 0})});
 }
 
 /// The next frame of a long part. After the last one nothing is uncut.
 Bytes LaneQueue::cut(Frame& frame) {
   const auto start = std::exchange(frame.bytes, {});
-  const auto rest = std::string_view(frame.uncut->tail).substr(frame.uncut->at);
-  const bool last = start.size() + rest.size() <= kLongestPiece;
+  const auto rest = std::string_view(*frame.uncut->body).substr(frame.uncut->at);
+  const auto& end = frame.uncut->end;
+  const bool last = start.size() + rest.size() + end.size() <= kLongestPiece;
   const auto piece = last ? rest : rest.substr(0, kFrameTarget - start.size());
   Bytes out;
-  out.reserve(kSessionHeaderSize + start.size() + piece.size());
+  out.reserve(kSessionHeaderSize + start.size() + piece.size() + end.size());
   out.resize(kSessionHeaderSize, '\0');
   out[kSessionFlagsAt] = static_cast<char>(kFlagFragment | (last ? kFlagLastFragment : 0));
   out.append(start).append(piece);
+  if (last) out.append(end);
   PH_CHECK(last || !piece.empty());
   frame.uncut->at += piece.size();
   if (last) frame.uncut.reset();
@@ -107,7 +119,10 @@ Bytes LaneQueue::take_from(Flow flow) {
   auto frame = first.uncut ? cut(first) : std::move(first.bytes);
   if (!first.uncut) queue.pop_front();
   if (queue.empty()) waiting_ &= ~bit(flow);
-  if (flow == kFeed) feed_taken_ += frame.size() - kSessionHeaderSize;
+  if (flow == kFeed) {
+    feed_taken_ += frame.size() - kSessionHeaderSize;
+    last_feed_frame_ = frame.size();
+  }
   return frame;
 }
 

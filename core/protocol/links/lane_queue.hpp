@@ -4,6 +4,7 @@
 // Mostly all that waits fits into one frame, and is written straight into that.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -30,11 +31,14 @@ class LaneQueue {
 
   /// `body` may be of any length.
   void push(Flow flow, std::uint16_t kind, std::string_view body);
+  /// One part of these pieces, which fit into a frame together.
+  void push_short(Flow flow, std::uint16_t kind, const std::array<std::string_view, 3>& pieces);
   /// Whole parts that fit into a frame together. Returns their copy, which is valid until the next call.
   char* push_parts(Flow flow, std::string_view parts);
-  /// A long part of these two; `head` is shorter than half a frame. `tail` is kept as it is, and cut as its
-  /// frames are taken.
-  void push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail);
+  /// A long part of these three. `head` is shorter than half a frame, and `end` has a few bytes. `body` is
+  /// not copied until its frames are taken.
+  void push_long(Flow flow, std::uint16_t kind, std::string_view head, std::shared_ptr<const Bytes> body,
+                 std::string_view end = {});
   bool empty() const { return waiting_ == 0 && first_.empty(); }
   bool last_waits() const { return !last_.empty(); }
   /// The bytes of all parts that take() has returned of kFeed.
@@ -50,7 +54,8 @@ class LaneQueue {
  private:
   /// What is left of a long part.
   struct Uncut {
-    Bytes tail{};
+    std::shared_ptr<const Bytes> body{};
+    Bytes end{};
     std::size_t at = 0;
   };
   struct Frame {
@@ -75,8 +80,9 @@ class LaneQueue {
   std::vector<Frames> flows_{};  ///< none until a flow is used
   std::uint64_t waiting_ = 0;    ///< a bit for each flow that has frames
   std::uint64_t feed_taken_ = 0;
-  Flow turn_ = 0;      ///< the flow to be looked at first
-  Flow long_ = kNone;  ///< whose long message has begun
+  std::size_t last_feed_frame_ = 0;  ///< its size; a frame that grows is copied several times
+  Flow turn_ = 0;                    ///< the flow to be looked at first
+  Flow long_ = kNone;                ///< whose long message has begun
 };
 
 }  // namespace processhub::protocol

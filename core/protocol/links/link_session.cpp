@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
+#include "core/base/freed_buffers.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -70,7 +71,8 @@ bool LinkSession::send_long(Lane lane, std::uint16_t kind, std::string_view head
   if (size > limits_.max_message || !takes(lane, tail, how)) return false;
   auto& out = lanes_[static_cast<int>(lane)];
   out.long_bytes += size + kPartHeaderSize;
-  out.queue.push_long(how.flow, kind, head, std::exchange(tail, {}));
+  if (lane == Lane::data) keep_freed_buffers(size);
+  out.queue.push_long(how.flow, kind, head, std::make_shared<const Bytes>(std::exchange(tail, {})));
   return true;
 }
 
@@ -83,16 +85,16 @@ bool LinkSession::wants_feed() const {
   return fed_ - out.queue.feed_taken() < free + kFrameTarget;
 }
 
-std::uint64_t LinkSession::feed(std::uint16_t kind, Bytes& body) {
+std::uint64_t LinkSession::feed(std::uint16_t kind, const FeedPart& part) {
   auto& out = lanes_[static_cast<int>(Lane::data)];
-  const auto size = body.size() + kPartHeaderSize;
-  if (LaneQueue::is_long(body)) {
-    out.long_bytes += size;
-    out.queue.push_long(LaneQueue::kFeed, kind, {}, std::exchange(body, {}));
-  } else {
-    out.bytes += size;
-    out.queue.push(LaneQueue::kFeed, kind, body);
-  }
+  const auto size = part.size() + kPartHeaderSize;
+  (size > kFrameTarget ? out.long_bytes : out.bytes) += size;
+  if (part.owner)
+    out.queue.push_long(LaneQueue::kFeed, kind, part.head, part.owner, part.end);
+  else if (part.body.empty())
+    out.queue.push(LaneQueue::kFeed, kind, part.head);
+  else
+    out.queue.push_short(LaneQueue::kFeed, kind, {part.head, part.body, part.end});
   return fed_ += size;
 }
 
@@ -346,6 +348,8 @@ bool LinkSession::on_frame(Time now, const SessionHeader& h, std::string_view re
 bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver,
                             const Skim& skim) {
   const bool one_piece = (flags & kFlagLastFragment) != 0 && in.partial.empty();
+  if ((flags & kFlagFragment) != 0 && in.partial.empty() && &in == &in_[static_cast<int>(Lane::data)])
+    keep_freed_buffers(part_size(body));
   if ((flags & kFlagFragment) != 0 && !one_piece) {
     const auto most = limits_.max_message + kPartHeaderSize;
     if (in.partial.size() + body.size() > most) return false;

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 
 #include "core/base/containers.hpp"
 #include "core/protocol/links/lane_queue.hpp"
@@ -56,6 +57,16 @@ struct Sending {
     return reply.body.size() <= AnswerBatch::kLongest ? Sending{LaneQueue::kShortAnswers, spare}
                                                       : in_flow(reply.token, spare);
   }
+};
+
+/// A part for LinkSession::feed(), in three pieces.
+struct FeedPart {
+  std::string_view head{};
+  std::string_view body{};
+  std::string_view end{};
+  std::shared_ptr<const Bytes> owner{};  ///< of `body`, if the part is long; other sessions share it
+
+  std::size_t size() const { return head.size() + body.size() + end.size(); }
 };
 
 /// Equal on both sides.
@@ -112,8 +123,8 @@ class LinkSession {
   // -- for an Outbox. Its backlog never enters the ring, so other messages neither wait nor fail behind it.
   /// True until the feed has what the next flush() can send, and one frame more.
   bool wants_feed() const;
-  /// Returns the position behind the part. It may move from `body`.
-  std::uint64_t feed(std::uint16_t kind, Bytes& body);
+  /// Returns the position behind the part.
+  std::uint64_t feed(std::uint16_t kind, const FeedPart& part);
   /// The peer has all parts of the feed up to this position.
   std::uint64_t feed_acknowledged() const { return lanes_[static_cast<int>(Lane::data)].feed_acknowledged; }
 

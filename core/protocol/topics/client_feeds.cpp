@@ -55,7 +55,6 @@ void ClientFeeds::on_gone(std::uint64_t client) {
   tree_.remove_all({SubscriberKind::client, client});
   feeds_.erase(client);
   catch_ups_.erase(client);
-  busy_.erase(client);
   older_than_node_.erase(client);
 }
 
@@ -71,6 +70,15 @@ void ClientFeeds::offer(std::uint64_t client, TopicGap gap) {
   if (!gap.reliable || gap.upto == 0 || !catch_ups_.contains(client)) push(client, std::move(gap));
 }
 
+void ClientFeeds::push(std::uint64_t client, const TopicLog::Item& publication) {
+  const auto known = feeds_.find(client);
+  auto* feed = known != feeds_.end() ? &known->second : nullptr;
+  if (feed == nullptr || !feed->outbox.has_unsent())
+    if (auto& session = *links_.session_of(client); session.wants_feed())
+      return send(session, publication, feed);
+  outbox_of(client).push(publication);
+}
+
 Outbox& ClientFeeds::outbox_of(std::uint64_t client) {
   auto known = feeds_.find(client);
   if (known == feeds_.end()) {
@@ -78,7 +86,7 @@ Outbox& ClientFeeds::outbox_of(std::uint64_t client) {
     known->second.repeats.set_reporting(false);
   }
   auto& feed = known->second;
-  if (!feed.outbox.has_unsent()) busy_.insert(client);
+  if (!feed.outbox.has_unsent()) links_.session_of(client);  // this turn flushes it
   std::uint64_t dropped = 0;
   feed.outbox.make_room(ctx_.config.link_ring_bytes, [&](const TopicMessage& publication) {
     feed.repeats.drop(publication);
@@ -116,17 +124,29 @@ std::uint64_t ClientFeeds::waiting_bytes(std::uint64_t client) const {
 
 std::uint64_t ClientFeeds::waiting_bytes() const {
   std::uint64_t sum = 0;
-  for (const auto client : busy_) sum += waiting_bytes(client);
+  for (const auto& [client, feed] : feeds_) sum += feed.outbox.bytes();
   return sum;
 }
 
 // -- out of it
 
-void ClientFeeds::flush_busy() {
-  for (auto next = busy_.begin(); next != busy_.end();) {
-    auto& feed = feeds_.at(*next);
-    fill_session(*next, feed);
-    next = feed.outbox.has_unsent() ? std::next(next) : busy_.erase(next);
+void ClientFeeds::send(LinkSession& session, const TopicLog::Item& publication, Feed* feed) {
+  const auto& item = *publication;
+  if (ctx_.tap != nullptr)
+    ctx_.tap->note({Hop::sent, "topic", {}, {}, item.message, item.topic, 0, item.body});
+  const auto missed = item.missed + (feed != nullptr ? feed->repeats.take_repeat(item) : 0);
+  session.feed(message_kind<TopicNews>(), encoder_.news(publication, item.publisher, missed));
+  ++ctx_.meters.publications_to_clients;
+}
+
+/// A client that reads nothing costs a turn nothing.
+void ClientFeeds::flush_touched() {
+  for (const auto client : links_.touched()) {
+    const auto known = feeds_.find(client);
+    if (known == feeds_.end()) continue;
+    auto& feed = known->second;
+    fill_session(client, feed);
+    if (feed.outbox.empty() && feed.repeats.unrepeated().empty()) feeds_.erase(known);
   }
 }
 
@@ -136,16 +156,10 @@ void ClientFeeds::fill_session(std::uint64_t client, Feed& feed) {
   auto& session = *links_.session_of(client);
   while (feed.outbox.has_unsent() && session.wants_feed()) {
     const auto& entry = feed.outbox.next();
-    if (const auto& item = entry.item) {
-      if (ctx_.tap != nullptr)
-        ctx_.tap->note({Hop::sent, "topic", {}, {}, item->message, item->topic, 0, item->body});
-      put_news(scratch_, *item, item->publisher, item->missed + feed.repeats.take_repeat(*item));
-      session.feed(message_kind<TopicNews>(), scratch_);
-      ++ctx_.meters.publications_to_clients;
-    } else if (links_.asks_for_losses(client)) {
-      put_gap(scratch_, *entry.gap);
-      session.feed(message_kind<TopicReplay>(), scratch_);
-    }
+    if (entry.item)
+      send(session, entry.item, &feed);
+    else if (links_.asks_for_losses(client))
+      session.feed(message_kind<TopicReplay>(), encoder_.gap(*entry.gap));
     feed.outbox.mark_sent(0);
   }
   feed.outbox.acknowledge(0);

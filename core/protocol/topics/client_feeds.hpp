@@ -1,5 +1,5 @@
-// ClientFeeds: the subscriptions of clients at this node, each with an Outbox. They end with the client's
-// session. Loop thread.
+// ClientFeeds: the subscriptions of clients at this node. A publication goes straight into a session that has
+// room, and otherwise into the client's Outbox. They end with the client's session. Loop thread.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/protocol/topics/catch_up.hpp"
+#include "core/protocol/topics/news_encoder.hpp"
 #include "core/protocol/topics/outbox.hpp"
 #include "core/protocol/topics/topic_history.hpp"
 
@@ -27,7 +28,7 @@ class ClientFeeds {
   void on_gone(std::uint64_t client);
   /// In each turn, before the links are flushed.
   void flush() {
-    if (!busy_.empty()) flush_busy();
+    if (!feeds_.empty()) flush_touched();
   }
   /// In the outbox of one client, or of all.
   std::uint64_t waiting_bytes(std::uint64_t client) const;
@@ -43,9 +44,10 @@ class ClientFeeds {
 
   /// With room for one more entry.
   Outbox& outbox_of(std::uint64_t client);
-  void push(std::uint64_t client, const TopicLog::Item& publication) { outbox_of(client).push(publication); }
+  void push(std::uint64_t client, const TopicLog::Item& publication);
   void push(std::uint64_t client, TopicGap gap) { outbox_of(client).push(std::move(gap)); }
-  void flush_busy();
+  void send(LinkSession& session, const TopicLog::Item& publication, Feed* feed);
+  void flush_touched();
   void fill_session(std::uint64_t client, Feed& feed);
 
   Context& ctx_;
@@ -55,11 +57,10 @@ class ClientFeeds {
   const TopicHistory& history_;
   LossMeter& meter_;
   // By client.
-  std::map<std::uint64_t, Feed> feeds_{};
+  std::map<std::uint64_t, Feed> feeds_{};  ///< only with a backlog, or with losses to repeat
   std::map<std::uint64_t, CatchUp> catch_ups_{};
-  std::set<std::uint64_t> busy_{};             ///< with something to send
   std::set<std::uint64_t> older_than_node_{};  ///< they had subscribed elsewhere before this node started
-  Bytes scratch_{};
+  NewsEncoder encoder_{};
 };
 
 }  // namespace processhub::protocol

@@ -1,5 +1,6 @@
 #include "core/protocol/topics/copy_sender.hpp"
 
+#include "core/api/idempotency.hpp"
 #include "core/api/publishing.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
@@ -94,7 +95,8 @@ void CopySender::confirm(CallRequest&& request, Time until) {
 
 void CopySender::on_copy_ended(Confirmation& confirmation, const Result<Bytes>& stored) {
   if (stored || delivered(stored.error()) != Delivered::no) confirmation.may_be_stored = true;
-  if (!stored && !confirmation.failure) confirmation.failure = stored.error();
+  if (!stored && (!confirmation.failure || stored.error().reason == kKeyReused))
+    confirmation.failure = stored.error();
   if (--confirmation.open == 0) finish(confirmation);
 }
 
@@ -106,9 +108,11 @@ void CopySender::finish(Confirmation& confirmation) {
     publish_(std::move(confirmation.publication));
     return parts_.calls.end_call(confirmation.caller, Bytes("\xc0", 1));  // msgpack nil
   }
-  if (confirmation.may_be_stored && delivered(*failure) == Delivered::no)
-    failure =
-        Error{ErrorCode::unknown, failure->message + "; some durable receivers may get the publication"};
+  if (confirmation.may_be_stored && delivered(*failure) == Delivered::no) {
+    failure->message += "; some durable receivers may get the publication";
+    // `unknown` invites a retry, which can never succeed with a reused key.
+    if (failure->reason != kKeyReused) failure = Error{ErrorCode::unknown, std::move(failure->message)};
+  }
   parts_.calls.end_call(confirmation.caller, std::move(*failure));
 }
 

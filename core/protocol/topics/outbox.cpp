@@ -113,19 +113,4 @@ std::uint64_t Outbox::first_order(bool reliable, std::uint64_t otherwise) const 
   return first_of(reliable ? reliable_ : lossy_).value_or(otherwise);
 }
 
-// -- the wire
-
-void put_news(Bytes& out, const TopicMessage& publication, NodeId publisher, std::uint64_t missed) {
-  out.clear();
-  Writer writer(out);
-  detail::put_fields(writer, publication.topic, publication.message, publication.body, publication.number,
-                     publication.order, publication.reliable, publisher, missed);
-}
-
-void put_gap(Bytes& out, const TopicGap& gap) {
-  out.clear();
-  Writer writer(out);
-  put(writer, TopicReplay{.first = gap.reliable && gap.upto != 0 ? gap.upto + 1 : 0, .lost = {gap}});
-}
-
 }  // namespace processhub::protocol

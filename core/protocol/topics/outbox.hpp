@@ -90,9 +90,4 @@ class Outbox {
   std::uint64_t bytes_ = 0;
 };
 
-/// Writes a publication as TopicNews, without copying its body first. `publisher`: none for a peer.
-void put_news(Bytes& out, const TopicMessage& publication, NodeId publisher, std::uint64_t missed);
-/// Writes a gap as TopicReplay. Its `first` makes a node of 0.4 skip the gap.
-void put_gap(Bytes& out, const TopicGap& gap);
-
 }  // namespace processhub::protocol

@@ -9,30 +9,31 @@ namespace processhub::protocol {
 
 void SubscriptionGaps::on_member_up(NodeId node) {
   const auto is_own = [this](std::uint64_t offer) { return offers(ctx_.identity.types, offer); };
-  std::erase_if(with_more_, [&](NodeId other) { return other == node || !may_be_running(other); });
+  std::erase_if(with_more_, [&](NodeId other) { return other == node || !may_return(other); });
   if (!std::ranges::all_of(subscription_offers(membership_.members().at(node).record.types), is_own))
     with_more_.push_back(node);
 }
 
-/// A member that is down may be on the other side of a network partition.
-bool SubscriptionGaps::may_be_running(NodeId node) const {
+/// A member that is down may be on the other side of a network partition, and one that has left may restart.
+bool SubscriptionGaps::may_return(NodeId node) const {
   const auto member = membership_.members().find(node);
-  return member != membership_.members().end() && !member->second.forgotten && !membership_.has_left(node);
+  return member != membership_.members().end() && !member->second.forgotten &&
+         (!membership_.has_left(node) || membership_.said_leave(node));
 }
 
 Result<void> SubscriptionGaps::check_complete() {
-  const auto other = std::ranges::find_if(with_more_, [this](NodeId node) { return may_be_running(node); });
+  const auto other = std::ranges::find_if(with_more_, [this](NodeId node) { return may_return(node); });
   if (other == with_more_.end() || mutated(Mutation::confirms_without_subscription)) return {};
-  return {ErrorCode::refused, "publish_confirmed: the node " + std::string(ctx_.self().name()) +
-                                  " lacks a durable subscription that the node " +
-                                  std::string(other->name()) +
-                                  " has; give all nodes the same [subscription] sections"};
+  return {ErrorCode::refused,
+          "publish_confirmed: the node " + std::string(ctx_.self().name()) +
+              " lacks a durable subscription that the node " + std::string(other->name()) +
+              " has; give all nodes the same [subscription] sections" +
+              (membership_.is_up(*other) ? "" : ", or remove that node with hubctl forget")};
 }
 
 void SubscriptionGaps::count_unsent(NodeId publisher, const TopicNews& news) {
-  const auto& rules = own_.rules();
-  for (auto rule = rules.begin(); rule != rules.end(); ++rule) {
-    if (!rule->matches(news.topic, news.message)) continue;
+  const auto rules = own_.matching(news.topic, news.message);
+  for (const auto* rule : rules) {
     const auto member = membership_.members().find(publisher);
     if (member == membership_.members().end()) return;
     const auto is_offered = [&](const auto& one) {
@@ -40,9 +41,8 @@ void SubscriptionGaps::count_unsent(NodeId publisher, const TopicNews& news) {
     };
     if (is_offered(*rule) || partitions_.member_with(subscription_offer(*rule)) != ctx_.self()) continue;
     const auto receiver = rule->receiver_of(news.topic);
-    const auto has_same_copy = [&](const auto& other) {
-      return other.matches(news.topic, news.message) && other.receiver_of(news.topic) == receiver &&
-             (&other < &*rule || is_offered(other));
+    const auto has_same_copy = [&](const auto* other) {
+      return other->receiver_of(news.topic) == receiver && (other < rule || is_offered(*other));
     };
     if (std::ranges::none_of(rules, has_same_copy)) meter_.count(LossPlace::store, 1, receiver);
   }

@@ -18,14 +18,14 @@ class SubscriptionGaps {
       : ctx_(context), own_(own), membership_(membership), partitions_(partitions), meter_(meter) {}
 
   void on_member_up(NodeId node);
-  /// An error: a member that may be running has a subscription that this node lacks.
+  /// An error: a member that is up or may return has a subscription that this node lacks.
   Result<void> check_complete();
   /// Counts the copies that the node of this publication has not sent. One node counts for all.
   void count_unsent(NodeId publisher, const TopicNews& news);
   void list(std::vector<Concern>& out) const;
 
  private:
-  bool may_be_running(NodeId node) const;
+  bool may_return(NodeId node) const;
 
   Context& ctx_;
   const Subscriptions& own_;

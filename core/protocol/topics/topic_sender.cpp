@@ -20,9 +20,11 @@ constexpr Duration kHelloTransit = std::chrono::milliseconds(100);
 }  // namespace
 
 TopicNews TopicSender::number(event::PublishTopic&& e) {
-  if (numbers_.size() >= kMostCountedTopics) numbers_.clear();
+  auto& numbers = numbers_.at(e.reliable ? 1 : 0);
+  if (numbers_[0].size() + numbers_[1].size() >= kMostCountedTopics && !numbers.contains(e.topic))
+    numbers_ = {};
   TopicNews news;
-  news.number = ++numbers_[{e.reliable, e.topic}];
+  news.number = ++numbers[e.topic];
   news.topic = std::move(e.topic);
   news.message = std::move(e.message);
   news.body = std::move(e.body);
@@ -114,6 +116,7 @@ void TopicSender::purge() {
 
 // -- sending
 
+/// The peers take turns, so those that are at the same publication share its encoding.
 void TopicSender::flush_busy() {
   for (auto next = busy_.begin(); next != busy_.end();) {
     const auto peer = next->first;
@@ -124,36 +127,41 @@ void TopicSender::flush_busy() {
       feed.outbox.expire_lossy(ctx_.now - kLossyKept, [&](const TopicMessage&) { note_drop(peer, feed); });
     if (session != nullptr) {
       if (feed.outbox.acknowledge(session->feed_acknowledged())) feed.last_progress = ctx_.now;
-      if ((!feed.has_begun || feed.outbox.has_unsent()) && session->wants_feed()) fill_session(peer, feed);
+      if ((!feed.has_begun || feed.outbox.has_unsent()) && session->wants_feed())
+        outlets_.push_back(open_outlet(peer, feed));
     }
     const bool is_done = feed.has_begun && feed.outbox.empty();
     feed.has_dropped = feed.has_dropped && !is_done;
     next = is_done ? busy_.erase(next) : std::next(next);
   }
+  while (!outlets_.empty()) std::erase_if(outlets_, [this](const Outlet& one) { return !send_next(one); });
   update_gate();
 }
 
-void TopicSender::fill_session(NodeId peer, Feed& feed) {
+TopicSender::Outlet TopicSender::open_outlet(NodeId peer, Feed& feed) {
   auto& session = *links_.session_for_sending(peer);
-  auto& outbox = feed.outbox;
-  if (!std::exchange(feed.has_begun, true)) {
-    scratch_ = encode_body(TopicReplay{.first = outbox.first_order(true, reliable_ + 1),
-                                       .before_your_time = true,
-                                       .first_lossy = outbox.first_order(false, lossy_ + 1)});
-    session.feed(message_kind<TopicReplay>(), scratch_);
+  if (!std::exchange(feed.has_begun, true))
+    session.feed(message_kind<TopicReplay>(),
+                 encoder_.replay({.first = feed.outbox.first_order(true, reliable_ + 1),
+                                  .before_your_time = true,
+                                  .first_lossy = feed.outbox.first_order(false, lossy_ + 1)}));
+  return {peer, &feed, &session, links_.facts_of(peer).longest_message};
+}
+
+bool TopicSender::send_next(const Outlet& outlet) {
+  auto& outbox = outlet.feed->outbox;
+  auto& session = *outlet.session;
+  if (!outbox.has_unsent() || !session.wants_feed()) return false;
+  const auto& entry = outbox.next();
+  if (!entry.item) {
+    outbox.mark_sent(session.feed(message_kind<TopicReplay>(), encoder_.gap(*entry.gap)));
+  } else if (const auto news = encoder_.news(entry.item, {}, 0); news.size() <= outlet.longest_message) {
+    outbox.mark_sent(session.feed(message_kind<TopicNews>(), news));
+  } else {
+    outbox.drop_next();
+    note_drop(outlet.peer, *outlet.feed);
   }
-  const auto longest = links_.facts_of(peer).longest_message;
-  while (outbox.has_unsent() && session.wants_feed()) {
-    const auto& entry = outbox.next();
-    entry.item ? put_news(scratch_, *entry.item, {}, 0) : put_gap(scratch_, *entry.gap);
-    if (entry.item && scratch_.size() > longest) {
-      outbox.drop_next();
-      note_drop(peer, feed);
-    } else {
-      outbox.mark_sent(
-          session.feed(entry.item ? message_kind<TopicNews>() : message_kind<TopicReplay>(), scratch_));
-    }
-  }
+  return true;
 }
 
 bool TopicSender::is_responsive(NodeId peer, const Feed& feed) const {

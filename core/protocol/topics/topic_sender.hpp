@@ -1,11 +1,14 @@
 // TopicSender: numbers what is published on this node, and keeps an Outbox for each other node. Loop thread.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/protocol/membership/membership.hpp"
+#include "core/protocol/topics/news_encoder.hpp"
 #include "core/protocol/topics/outbox.hpp"
 #include "core/protocol/topics/publish_gate.hpp"
 
@@ -55,6 +58,14 @@ class TopicSender {
     Time last_progress{};
   };
 
+  /// A feed whose session has room.
+  struct Outlet {
+    NodeId peer{};
+    Feed* feed = nullptr;
+    LinkSession* session = nullptr;
+    std::uint64_t longest_message = 0;
+  };
+
   bool has_published() const { return reliable_ + lossy_ > 0; }
   Feed& open(NodeId peer);
   void add_backlog(NodeId peer);
@@ -62,20 +73,23 @@ class TopicSender {
   void note_drop(NodeId peer, Feed& feed);
   bool is_responsive(NodeId peer, const Feed& feed) const;
   void flush_busy();
-  void fill_session(NodeId peer, Feed& feed);
+  Outlet open_outlet(NodeId peer, Feed& feed);
+  /// False: it has nothing more, or no more room.
+  bool send_next(const Outlet& outlet);
   void update_gate();
 
   Context& ctx_;
   Links& links_;
   const Membership& membership_;
   const TopicLog& own_;
-  std::map<std::pair<bool, std::string>, std::uint64_t> numbers_{};  ///< by kind and topic
+  std::array<HashMap<std::string, std::uint64_t>, 2> numbers_{};  ///< by topic; lossy, then reliable
   std::uint64_t lossy_ = 0;
   std::uint64_t reliable_ = 0;
   std::map<NodeId, std::unique_ptr<Feed>> feeds_{};  ///< of all peers that were met; null until it publishes
   std::map<NodeId, Feed*> busy_{};                   ///< with something to send, or to be acknowledged
   PublishGate gate_{};
-  Bytes scratch_{};
+  NewsEncoder encoder_{};
+  std::vector<Outlet> outlets_{};  ///< of one flush
 };
 
 }  // namespace processhub::protocol

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <utility>
+
+#include "core/base/freed_buffers.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -28,6 +30,7 @@ void Topics::on(event::PublishTopic&& e) {
 Result<void> Topics::publish(event::PublishTopic&& e, const CallerPtr& caller) {
   if (auto good = check_publication(e.topic, e.message, e.body); !good) return good;
   if (e.copies) copies_.send(*e.copies, caller);
+  keep_freed_buffers(e.body.size());
   ++ctx_.meters.publications;
   auto news = sender_.number(std::move(e));
   receiver_.on_own(news);
@@ -96,8 +99,7 @@ void Topics::deliver(NodeId publisher, TopicNews&& news) {
   fan_out(subscribers, publication);
 }
 
-void Topics::fan_out(const std::set<Subscriber>& subscribers,
-                     const std::shared_ptr<NumberedTopic>& publication) {
+void Topics::fan_out(const Subscribers& subscribers, const std::shared_ptr<NumberedTopic>& publication) {
   history_.add(publication);
   const TopicLog::Item item = publication;
   for (const auto& [kind, key] : subscribers) {

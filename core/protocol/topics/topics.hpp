@@ -43,7 +43,7 @@ class Topics {
   Result<void> publish(event::PublishTopic&& publish, const CallerPtr& caller = nullptr);
   Result<void> on_client_publish(std::uint64_t client, AdminRequest& request);
   void deliver(NodeId publisher, TopicNews&& news);
-  void fan_out(const std::set<Subscriber>& subscribers, const std::shared_ptr<NumberedTopic>& publication);
+  void fan_out(const Subscribers& subscribers, const std::shared_ptr<NumberedTopic>& publication);
   void lose(const TopicGap& gap);
   void report(const Subscriber& to, TopicGap gap);
 

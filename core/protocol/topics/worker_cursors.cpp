@@ -48,7 +48,7 @@ WorkerCursors::WorkerCursors(Parts parts)
 
 WorkerCursors::Subscription* WorkerCursors::find(const Uid& uid) {
   const auto key = keys_.find(uid);
-  return key != keys_.end() ? &subscriptions_.at(key->second) : nullptr;
+  return key != keys_.end() ? subscriptions_.at(key->second).get() : nullptr;
 }
 
 WorkerCursors::Subscription* WorkerCursors::find_serial(std::uint64_t serial) {
@@ -69,7 +69,9 @@ WorkerCursors::Subscription& WorkerCursors::add(const Uid& uid) {
       std::max(1U, config.mailbox_limit), config.mailbox_bytes, config.mailbox_policy == "drop_oldest",
       std::min<std::uint64_t>(LossCounts::kMostBytes, config.max_message_size / 4)};
   const auto key = keys_[uid] = ++last_key_;
-  auto& added = subscriptions_.emplace(key, Subscription{key, uid, WorkerCursor(limits)}).first->second;
+  auto& added =
+      *(subscriptions_[key] = std::make_unique<Subscription>(Subscription{key, uid, WorkerCursor(limits)}));
+  not_live_.insert(key);
   added.since = ctx_.now;
   added.expires = ctx_.now + kKept;
   return added;
@@ -91,6 +93,7 @@ WorkerCursors::Subscription& WorkerCursors::add_for(const LocalChild& child) {
 void WorkerCursors::erase(Subscription& subscription) {
   tree_.remove_all(subscription.subscriber());
   keys_.erase(subscription.uid);
+  not_live_.erase(subscription.key);
   subscriptions_.erase(std::uint64_t{subscription.key});
 }
 
@@ -144,14 +147,14 @@ std::vector<std::string> WorkerCursors::patterns_of(const Uid& uid) const {
   std::vector<std::string> patterns;
   const auto key = keys_.find(uid);
   if (key == keys_.end()) return patterns;
-  const auto& subscription = subscriptions_.at(key->second);
+  const auto& subscription = *subscriptions_.at(key->second);
   for (const auto& pattern : tree_.patterns_of(subscription.subscriber()))
     if (!subscription.inherited.contains(pattern)) patterns.push_back(pattern);
   return patterns;
 }
 
 void WorkerCursors::add_to_report(std::uint64_t key, PatternReport& report) const {
-  const auto& subscription = subscriptions_.at(key);
+  const auto& subscription = *subscriptions_.at(key);
   ++report.workers;
   report.waiting_bytes += subscription.cursor.bytes();
   if (subscription.serial != 0) report.serials.push_back(subscription.serial);
@@ -169,6 +172,7 @@ void WorkerCursors::on_worker_frozen(std::uint64_t serial, std::vector<PostedMes
   auto* subscription = find_serial(serial);
   if (subscription == nullptr) return;
   subscription->is_up = subscription->is_live = false;
+  not_live_.insert(subscription->key);
   auto own = take_own(leftovers, *supervisor_.find_serial(serial));
   if (!mutated(Mutation::restart_drops_waiting)) subscription->cursor.put_back(std::move(own));
 }
@@ -210,7 +214,7 @@ bool WorkerCursors::on_undelivered(event::Undelivered& back) {
 // -- publications and losses
 
 void WorkerCursors::offer(std::uint64_t key, const TopicLog::Item& publication) {
-  auto& subscription = subscriptions_.at(key);
+  auto& subscription = *subscriptions_.at(key);
   if (subscription.is_told || (subscription.is_behind && publication->reliable)) return;
   if (subscription.cursor.has_had(*publication)) return;
   subscription.is_live ? deliver(subscription, publication) : hold(subscription, publication);
@@ -218,7 +222,7 @@ void WorkerCursors::offer(std::uint64_t key, const TopicLog::Item& publication) 
 
 /// A cursor that is behind finds the gap when it catches up.
 void WorkerCursors::offer(std::uint64_t key, const TopicGap& gap) {
-  auto& subscription = subscriptions_.at(key);
+  auto& subscription = *subscriptions_.at(key);
   if (subscription.is_told || (subscription.is_behind && gap.upto != 0)) return;
   const bool was_owed = gap.counts.empty() && subscription.since < ctx_.began;  // before this node's time
   const auto own = was_owed ? TopicGap::inexact(gap.publisher, true, 0, gap.upto) : gap;
@@ -239,9 +243,8 @@ void WorkerCursors::hold(Subscription& subscription, const TopicLog::Item& publi
 }
 
 bool WorkerCursors::is_subscribed(const Subscription& subscription, std::string_view topic) const {
-  return std::ranges::any_of(tree_.patterns_of(subscription.subscriber()), [&](const std::string& pattern) {
-    return topic_matches(pattern, topic) && !subscription.inherited.contains(pattern);
-  });
+  return tree_.matches(subscription.subscriber(), topic,
+                       [&](const std::string& pattern) { return !subscription.inherited.contains(pattern); });
 }
 
 void WorkerCursors::deliver(Subscription& subscription, const TopicLog::Item& publication) {
@@ -294,6 +297,7 @@ void WorkerCursors::resume(Subscription& subscription) {
   if (!has_subscribed(subscription) && subscription.expires != kNever) return;
   if (subscription.is_behind) catch_up(subscription);
   subscription.is_live = true;
+  not_live_.erase(subscription.key);
   for (const auto& publication : subscription.cursor.take_waiting()) {
     if (is_subscribed(subscription, publication->topic))
       deliver(subscription, publication);
@@ -317,7 +321,7 @@ void WorkerCursors::tick() {
   tell_departed();
   while (!due_.empty() && due_.begin()->first <= ctx_.now) {
     const auto subscription = subscriptions_.find(due_.extract(due_.begin()).value().second);
-    if (subscription != subscriptions_.end()) advance(subscription->second);
+    if (subscription != subscriptions_.end()) advance(*subscription->second);
   }
   transfers_.tick();
 }

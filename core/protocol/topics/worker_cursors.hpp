@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <set>
 #include <vector>
 
@@ -141,7 +142,8 @@ class WorkerCursors {
   const TopicHistory& history_;
   LossMeter& meter_;
   PlaceTransfers transfers_;
-  std::map<std::uint64_t, Subscription> subscriptions_{};  ///< by key
+  HashMap<std::uint64_t, std::unique_ptr<Subscription>> subscriptions_{};  ///< by key
+  std::set<std::uint64_t> not_live_{};  ///< only these can lack a worker, or be on their way to another node
   std::map<Uid, std::uint64_t> keys_{};
   std::uint64_t last_key_ = 0;
   std::set<std::pair<Time, std::uint64_t>> due_{};  ///< for advance(), which does no harm if nothing is due

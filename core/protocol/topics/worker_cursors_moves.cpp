@@ -34,13 +34,14 @@ void WorkerCursors::on_end() {
 
 bool WorkerCursors::keeps_place_of(const Uid& uid) const {
   const auto key = keys_.find(uid);
-  return key != keys_.end() && subscriptions_.at(key->second).serial == 0;
+  return key != keys_.end() && subscriptions_.at(key->second)->serial == 0;
 }
 
 std::vector<Uid> WorkerCursors::kept_places() const {
   std::vector<Uid> uids;
-  for (const auto& [key, subscription] : subscriptions_)
-    if (subscription.serial == 0) uids.push_back(subscription.uid);
+  for (const auto key : not_live_)
+    if (const auto& subscription = *subscriptions_.at(key); subscription.serial == 0)
+      uids.push_back(subscription.uid);
   return uids;
 }
 
@@ -84,16 +85,17 @@ void WorkerCursors::tell_place(Subscription& subscription) {
 }
 
 bool WorkerCursors::has_unsent_places() const {
-  return transfers_.is_sending() || std::ranges::any_of(subscriptions_, [this](const auto& known) {
-           return known.second.awaits_place() && known.second.to && known.second.to != ctx_.self();
+  return transfers_.is_sending() || std::ranges::any_of(not_live_, [this](std::uint64_t key) {
+           const auto& subscription = *subscriptions_.at(key);
+           return subscription.awaits_place() && subscription.to && subscription.to != ctx_.self();
          });
 }
 
 /// If the child runs again after all, it waits for a place in vain, and gets an inexact report.
 void WorkerCursors::purge() {
   transfers_.purge();
-  for (auto next = subscriptions_.begin(); next != subscriptions_.end();) {
-    auto& subscription = (next++)->second;
+  for (auto next = not_live_.begin(); next != not_live_.end();) {
+    auto& subscription = *subscriptions_.at(*next++);
     if (subscription.serial == 0 && ctx_.now >= subscription.expires &&
         active_child(subscription.uid) == nullptr)
       abandon(subscription, subscription.uid.str());
@@ -182,8 +184,7 @@ void WorkerCursors::catch_up(Subscription& subscription) {
   auto& cursor = subscription.cursor;
   const auto& patterns = tree_.patterns_of(subscription.subscriber());
   const auto is_wanted = [&](const TopicMessage& publication) {
-    return std::ranges::any_of(
-        patterns, [&](const auto& pattern) { return topic_matches(pattern, publication.topic); });
+    return tree_.matches(subscription.subscriber(), publication.topic);
   };
   subscription.is_behind = false;
   TopicOrders here;

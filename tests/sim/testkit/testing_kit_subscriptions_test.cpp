@@ -95,6 +95,8 @@ TEST_CASE("durable subscriptions: a confirmation waits for the store, and its ke
   CHECK(cluster.publish_confirmed("b", "sales.tea", NewerSale{.number = 1}, {.idempotency_key = "k"}));
   CHECK(cluster.publish_confirmed("b", "sales.tea", Sale{2}, {.idempotency_key = "k"}).error().reason ==
         "key_reused");
+  CHECK(cluster.publish_confirmed("b", "sales.jam", Sale{2}, {.idempotency_key = "k"}).error().reason ==
+        "key_reused");  // though it is new to shop/jam
   REQUIRE(cluster.publish("a", "sales.tea", NewerSale{.number = 3}));
   CHECK(market.sales_of("tea") == Numbers{1, 3});
   CHECK(market.sales_of("all") == Numbers{1, 3});
@@ -125,7 +127,7 @@ TEST_CASE("durable subscriptions: a node without the section confirms nothing") 
   REQUIRE(cluster.leave("a"));
   REQUIRE(cluster.leave("b"));
   REQUIRE(cluster.settle());
-  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{3}));
+  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{3}).error().code == ErrorCode::refused);
 }
 
 TEST_CASE("durable subscriptions: a node does not start with a receiver that could never take the message") {

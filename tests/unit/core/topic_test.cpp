@@ -65,12 +65,12 @@ TEST_CASE("topic tree: a subscriber is found once, until its last matching patte
   tree.add(one, "a.>");
   tree.add(one, "a.>");
   tree.add(two, "a.b");
-  CHECK(tree.match("a.b") == std::set<Subscriber>{one, two});
+  CHECK(tree.match("a.b") == protocol::Subscribers{one, two});
   tree.remove(one, "a.*");
-  CHECK(tree.match("a.b") == std::set<Subscriber>{one, two});
+  CHECK(tree.match("a.b") == protocol::Subscribers{one, two});
   tree.remove(one, "a.>");
   tree.remove(one, "a.>");
-  CHECK(tree.match("a.b") == std::set<Subscriber>{two});
+  CHECK(tree.match("a.b") == protocol::Subscribers{two});
   CHECK_FALSE(tree.knows(one));
   tree.remove_all(two);
   CHECK(tree.empty());

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/protocol/topics/news_encoder.hpp"
 #include "core/protocol/wire/note_text.hpp"
 #include "tests/unit/protocol/topics/publications.hpp"
 
@@ -95,8 +96,8 @@ TEST_CASE("outbox: a gap fits into a message, however many topics it has") {
   for (std::uint64_t order = 1; order <= 5'000; ++order)
     outbox.push(publication(std::string(200, 't') + std::to_string(order), order, true));
   CHECK(make_room(outbox, 1) == 5'000);
-  Bytes wire;
-  put_gap(wire, *outbox.next().gap);
+  NewsEncoder encoder;
+  const auto wire = encoder.gap(*outbox.next().gap).head;
   CHECK(wire.size() < kLongest);
   const auto replay = decode_body<TopicReplay>(wire).value();
   CHECK(replay.first == 5'001);
@@ -116,16 +117,6 @@ TEST_CASE("outbox: old lossy publications expire, and one that is too long becom
   outbox.drop_next();
   outbox.rewind();
   CHECK(send_all(outbox) == "(0,2]2l (2,3]1l r1 ");
-}
-
-TEST_CASE("outbox: a publication is written as TopicNews") {
-  const auto item = publication("t", 7, true);
-  auto news = item->news();
-  news.publisher = item->publisher;
-  news.missed = 3;
-  Bytes wire;
-  put_news(wire, *item, item->publisher, 3);
-  CHECK(wire == encode_body(news));
 }
 
 }  // namespace processhub::protocol::outbox_test

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <random>
 
 #include "processhub/topic.hpp"
 
@@ -37,6 +38,36 @@ TEST_CASE("topic tree: it lists the patterns that share a topic with the filter"
     CHECK_MESSAGE(listed == expected, filter);
   }
   CHECK(tree.list(">", 3).size() == 3);
+}
+
+TEST_CASE("topic tree: it matches as a list of patterns does, while they come and go") {
+  const auto patterns = all_names({"a", "b", "*", ">"});
+  const auto topics = all_names({"a", "b"});
+  std::mt19937 random(1);  // NOLINT(cert-msc51-cpp): repeatable
+  TopicTree tree;
+  std::set<std::pair<Subscriber, std::string>> model;
+  for (int step = 0; step < 3'000; ++step) {
+    const Subscriber one{SubscriberKind::client, random() % 4};
+    const auto& pattern = patterns.at(random() % patterns.size());
+    if (const auto what = random() % 10; what == 0) {
+      tree.remove_all(one);
+      std::erase_if(model, [&](const auto& known) { return known.first == one; });
+    } else if (what < 4) {
+      tree.remove(one, pattern);
+      model.erase({one, pattern});
+    } else {
+      tree.add(one, pattern);
+      model.emplace(one, pattern);
+    }
+    const auto& topic = topics.at(random() % topics.size());
+    std::set<Subscriber> expected;
+    for (const auto& [subscriber, wanted] : model)
+      if (topic_matches(wanted, topic)) expected.insert(subscriber);
+    REQUIRE(std::ranges::equal(tree.match(topic), expected));
+    REQUIRE(tree.matches(one, topic) == expected.contains(one));
+    REQUIRE(tree.matches(one, topic, [&](const std::string& found) { return found == pattern; }) ==
+            (model.contains({one, pattern}) && topic_matches(pattern, topic)));
+  }
 }
 
 TEST_CASE("topic tree: a publication counts for each subscriber, as delivered or as missed") {
