@@ -62,7 +62,8 @@ class Shop(contextlib.ExitStack):
             log = self.folder / f'{name}.log'
             with log.open('w') as errors:
                 node, address = self.run(
-                    'hubd', '--config=shop.ini', f'--name={name}', '--hub.id=shop', '--listen=tcp://127.0.0.1:0',
+                    'hubd', '--config=shop.ini', f'--name={name}', '--hub.id=shop',
+                    '--listen=tcp://127.0.0.1:0',
                     '--gateway=127.0.0.1:0', '--store=sqlite:shop.db',
                     f'--plugin={self.build}/libcheckout.so', *(f'--seed={seed}' for seed in self.addresses),
                     stderr=errors)
@@ -147,7 +148,8 @@ def audit(shop: Shop, paid: list[int]) -> None:
     print(f'    money: {sum(map(price_of, paid)) / 100:.2f} in {len(charged)} payments, '
           f'after {sum(map(len, payments))} attempts: EXACT')
     print(f'    stock: {STOCK} - {len(paid)} = {left}: EXACT')
-    print(f'    sales: {len(paid)} were published, and a durable subscription has counted {sales["count"]}: EXACT')
+    print(f'    sales: {len(paid)} were published, '
+          f'and a durable subscription has counted {sales["count"]}: EXACT')
 
 
 def keep(shop: Shop) -> None:

@@ -92,7 +92,8 @@ def add_subscription(cluster, old, new, store):
         check('nor does it for Python', False)
     check('its subscribers are unknown', 'unknown' in run(new, b, 'topics').stdout)
     for programs in old, new:
-        doctor = subprocess.run([new / 'zmq-monitor', b, 'doctor'], capture_output=True, text=True, check=False)
+        doctor = subprocess.run([new / 'zmq-monitor', b, 'doctor'], capture_output=True, text=True,
+                                check=False)
         check(f'doctor names the gap: {doctor.stdout}', 'is missing or differs on a' in doctor.stdout)
         check('a node with the section confirms', publish(b, 1).returncode == 0)
         check('one without it does not', publish(a, 0).returncode == 1)

@@ -204,6 +204,7 @@ class AccountTest(unittest.TestCase):
         self.assertEqual([one.to for one in self.node.sends], ['bob', 'bob', 'J.%20R..x'])
         self.assertEqual(processhub.escape_topic_part('J. R. R.'), 'J%2E%20R%2E%20R%2E')
         self.assertEqual(processhub.unescape_topic_part('J%2E%20R%2E%20R%2E'), 'J. R. R.')
+        self.assertEqual(processhub.unescape_topic_part('caf%C3%A9%'), 'café%')
 
     def test_context_properties(self):
         self.node.restart('ada')

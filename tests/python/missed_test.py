@@ -77,6 +77,10 @@ class QueueTest(unittest.TestCase):
         self.news('t.x', 4, 4, missed=2)
         self.assertEqual(self.read(), [('t.x', 4, 2)])
 
+    def test_a_topic_need_not_be_utf8(self):
+        self.news(b't.\xff', 1, 1)
+        self.assertEqual(self.read(), [('t.\udcff', 1, 0)])
+
     def test_gaps_name_each_node_once(self):
         self.lose([A, True, 0, 1, [['t.x', 1]]], [B, True, 0, 2, [['', 2]]], [0, False, 0, 3, [['t.y', 3]]],
                   [None, True, 0, 0, [['', 0]]])

@@ -63,7 +63,8 @@ def envelope(message: str, body: Any, after: float) -> list[Any]:
 
 def confirmed_publication(topic: str, message: str, body: Any, reliable: bool) -> tuple[str, str, list[Any]]:
     """The id, name and body of the call that confirms it."""
-    return f'{PUBLISH_ID}{topic}', PUBLISH, [topic, message, pack({} if body is None else body), bool(reliable)]
+    content = pack({} if body is None else body)
+    return f'{PUBLISH_ID}{topic}', PUBLISH, [topic, message, content, bool(reliable)]
 
 
 def with_key(message: str, body: bytes, key: Key) -> tuple[str, bytes]:

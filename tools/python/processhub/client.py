@@ -12,6 +12,7 @@ Every request ends no later than its timeout, with a value or an Error whose `de
 
 import contextlib
 import inspect
+import math
 import os
 import re
 import secrets
@@ -38,6 +39,7 @@ CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places 
 NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
 IDLE_LIMIT = 60.0  # a node forgets clients that it has not heard of for two minutes
 KEEP_ALIVE = 20.0  # between signs of life of one that only listens
+LISTEN_EVERY = 0.02  # while publications are queued; the node waits ten times as long for an acknowledgement
 PATIENCE_WITH_ONE = 1.0
 LONGEST_TIMEOUT = 365 * 24 * 3600.0
 PATIENCE_WITH_SWEEPS = 2.0
@@ -87,7 +89,8 @@ def _call_result(reply: bytes, died: set[int]) -> bytes:
     raise Error(_code_name(code & 127), text, answered=code > 127, reason=reason)
 
 
-def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool, child: str) -> None:
+def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool,
+                          child: str) -> None:
     if lost and error.delivered == 'no':  # this attempt was not; the one before may have been
         raise lost from error
     # A publication is also `unknown` if the store has refused some copies, and a retry would hide why.
@@ -160,6 +163,7 @@ class Client:
         self.close()
 
     def close(self) -> None:
+        self._last_listened = -math.inf  # next_message() checks first whether the client is open
         if os.getpid() == self._process:
             with contextlib.suppress(Broken):
                 self._send_drops()
@@ -226,7 +230,8 @@ class Client:
         """To all subscribers of a matching pattern; `message` names its type. With `confirm`, or a key, it
         returns when the store has a copy for each durable subscription: one for each `idempotency_key`."""
         if confirm or idempotency_key is not None:
-            self.call(*confirmed_publication(topic, message, body, reliable), timeout, idempotency_key=idempotency_key)
+            self.call(*confirmed_publication(topic, message, body, reliable), timeout,
+                      idempotency_key=idempotency_key)
             return
         self.request('publish', timeout, topic=topic, message=message, body=_pack_message(body), reliable=reliable)
 
@@ -243,6 +248,9 @@ class Client:
 
     def next_message(self, timeout: float = 5.0) -> TopicMessage | None:
         """A TopicMessage, or None if none comes in time. Goes on with another node when its own dies or leaves."""
+        if time.monotonic() < self._last_listened + LISTEN_EVERY and os.getpid() == self._process:
+            if news := self._topics.take():
+                return news
         self._check_open()
         deadline = time.monotonic() + timeout
         while True:

@@ -2,22 +2,26 @@
 next_message() reads. Used by the client's thread. core/node/client_topics.hpp is the counterpart in C++."""
 
 import collections
+import dataclasses
+import math
 import time
 from typing import Any, Callable, Iterable
 
 import msgpack
 
-from processhub.encoding import decode
+from processhub.encoding import TEXT_ERRORS, decode
 from processhub.topics import Missed, concerns, matches
 
 MOST_NUMBERS = 100_000  # topics whose messages are counted
 MOST_QUEUED_BYTES = 64 << 20
 MOST_LOSS_BYTES = 1 << 20
-ENTRY_BYTES = 96  # what an entry costs beyond its text
+ENTRY_BYTES = 96  # what a loss costs beyond its text
+QUEUED_BYTES = 256  # the same for a publication in the queue
 
 Node = tuple[str, int]
 Key = tuple[Node | None, bool, str]  # publisher, reliable, topic
 OnMissed = Callable[[Missed], object]
+Queued = tuple[int, str, bytes, bytes, Node, int, int, bool]  # its size, then TopicMessage, not yet decoded
 
 # What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node;
 # `missed`: how many under this topic were lost right before.
@@ -59,6 +63,25 @@ class LossCounts:
         return Missed(topic, publisher, self.take_count(key), reliable, bool(topic))
 
 
+@dataclasses.dataclass(slots=True)
+class _Last:
+    """The newest publication on one topic."""
+
+    topic: str
+    number: int = 0
+    came: float = 0.0
+    reported: int = 0  # by gaps, since then
+
+
+@dataclasses.dataclass(slots=True)
+class _Stream:
+    """The publications of one publisher and kind."""
+
+    who: Node
+    order: int = 0
+    topics: dict[bytes, _Last] = dataclasses.field(default_factory=dict)
+
+
 def _gaps_in(replay: bytes) -> Iterable[tuple[Node | None, bool, int, int, list[Any]]]:
     """A message names each node once, and then refers to it by number."""
     _, _, news, lost = [*decode(replay), [], [], [], []][:4]
@@ -75,15 +98,17 @@ class Subscriptions:
 
     def __init__(self) -> None:
         self.since: dict[str, float] = {}  # by pattern
+        self._wildcards: list[str] = []  # the patterns of `since` that have one
         self.drops = 0  # publications that the queue has dropped, and no node has counted yet
         self._on_missed: dict[str, OnMissed] = {}  # by pattern
-        self._orders: dict[tuple[Node, bool], int] = {}
-        self._numbers: dict[Key, tuple[int, float, int]] = {}  # the last one, its time, and reported since
+        self._streams: dict[tuple[tuple[bytes, int], bool], _Stream] = {}  # by publisher and kind, as sent
+        self._numbers = 0  # topics in all streams
         self._node_reports_losses = False
         # None in the queue: reports are due.
-        self._queue: collections.deque[tuple[bytes, int] | None] = collections.deque()
+        self._queue: collections.deque[Queued | None] = collections.deque()
         self._bytes = 0
         self._unreported, self._unrepeated = LossCounts(), LossCounts()
+        self._has_dropped = False  # `_unrepeated` may have entries
         self._due_reports: collections.deque[tuple[OnMissed, Missed]] = collections.deque()
 
     def __bool__(self) -> bool:
@@ -95,13 +120,15 @@ class Subscriptions:
 
     def want(self, patterns: set[str], asked: float, on_missed: dict[str, OnMissed]) -> None:
         self.since = {pattern: self.since.get(pattern, asked) for pattern in patterns}
+        self._wildcards = [pattern for pattern in patterns if '*' in pattern or '>' in pattern]
         self._on_missed = {pattern: one for pattern, one in self._on_missed.items() if pattern in patterns}
         self._on_missed.update(on_missed)
 
     def resume_arguments(self, greeted: float) -> list[Any]:
         """For a node whose hello came at `greeted`, so that it goes on where the last one stopped."""
         ages = [int((greeted - since) * 1e6) for since in self.since.values()]
-        had = [[*who, order] for (who, reliable), order in self._orders.items() if reliable]
+        had = [[*one.who, one.order] for (_, reliable), one in self._streams.items()
+               if reliable and one.order]
         return [[*self.since], False, [], ages, had]
 
     def on_new_session(self, reports_losses: bool) -> None:
@@ -113,48 +140,54 @@ class Subscriptions:
         self._node_reports_losses = reports_losses
 
     def on_news(self, body: bytes, reports_losses: bool) -> None:
-        topic, _, _, number, order, reliable, publisher, missed = msgpack.unpackb(body, raw=True)[:8]
-        who = publisher[0].decode(), publisher[1]
-        if order <= self._orders.get((who, reliable), 0):
+        """It runs for each publication, so the usual case calls no other method."""
+        fields = msgpack.unpackb(body, raw=True, use_list=False)
+        topic, message, content, number, order, reliable, publisher, missed = fields[:8]
+        stream = self._streams.get((publisher, reliable)) or self._stream_of(publisher, reliable)
+        if order <= stream.order:
             return  # two nodes sent it
-        self._orders[who, reliable] = order
-        key = who, reliable, topic.decode()
-        last, then, reported = self._last(key)
-        self._numbers[key] = number, time.monotonic(), 0
-        if 0 < last < number and (number == last + 1 or self._is_wanted_since(key[2], then)):
-            missed = number - last - 1
-        if missed > reported and not reports_losses:
-            self._report(key, missed - reported)
+        stream.order = order
+        last = stream.topics.get(topic) or self._last_of(stream, topic)
+        if 0 < last.number < number and (number == last.number + 1 or self._is_wanted_since(last)):
+            missed = number - last.number - 1
+        if missed > last.reported and not reports_losses:
+            self._report((stream.who, reliable, last.topic), missed - last.reported)
+        last.number, last.came, last.reported = number, time.monotonic(), 0
         if self._bytes >= MOST_QUEUED_BYTES:
-            return self._drop(key, missed)
-        self._queue.append((body, missed + self._unrepeated.take_count(key)))
-        self._bytes += ENTRY_BYTES + len(body)
+            return self._drop((stream.who, reliable, last.topic), missed)
+        if self._has_dropped:
+            missed += self._unrepeated.take_count((stream.who, reliable, last.topic))
+            self._has_dropped = bool(self._unrepeated)
+        size = QUEUED_BYTES + len(body)
+        self._queue.append((size, last.topic, message, content, stream.who, number, missed, reliable))
+        self._bytes += size
 
     def on_replay(self, body: bytes) -> None:
         for who, reliable, after, upto, counts in _gaps_in(body):
-            if who and upto:
-                had = self._orders.get((who, reliable), 0)
+            stream = self._stream_of((who[0].encode(), who[1]), reliable) if who else None
+            if stream and upto:
+                had = stream.order
                 if had >= upto:
                     continue
-                self._orders[who, reliable] = upto
+                stream.order = upto
                 if had > after:  # another node has delivered or reported a part of the gap
                     counts = [['', upto - had]]
             for topic, count, *_ in counts:
-                key = who, reliable, topic
-                self._report(key, count)
-                if topic:
-                    last, then, reported = self._last(key)
-                    self._numbers[key] = last, then, reported + count
+                self._report((who, reliable, topic), count)
+                if stream and topic:
+                    self._last_of(stream, topic.encode('utf-8', TEXT_ERRORS)).reported += count
 
     def take(self) -> TopicMessage | None:
         """The next publication, after the reports of the losses before it."""
-        while self:
+        while self._queue or self._due_reports:
             if self._due_reports:
-                on_missed, missed = self._due_reports.popleft()
-                on_missed(missed)
+                on_missed, report = self._due_reports.popleft()
+                on_missed(report)
             elif entry := self._queue.popleft():
-                self._bytes -= ENTRY_BYTES + len(entry[0])
-                return _message(*entry)
+                size, topic, message, content, who, number, missed, reliable = entry
+                self._bytes -= size
+                name = message.decode('utf-8', TEXT_ERRORS)
+                return TopicMessage(topic, name, decode(content), who, number, missed, reliable)
             else:
                 self._take_reports()
         return None
@@ -168,14 +201,25 @@ class Subscriptions:
                     functions.append(function)
             self._due_reports.extend((function, missed) for function in functions)
 
-    def _last(self, key: Key) -> tuple[int, float, int]:
-        if len(self._numbers) >= MOST_NUMBERS:
-            self._numbers.clear()
-        return self._numbers.get(key, (0, 0.0, 0))
+    def _stream_of(self, publisher: tuple[bytes, int], reliable: bool) -> _Stream:
+        return self._streams.setdefault((publisher, reliable), _Stream((publisher[0].decode(), publisher[1])))
 
-    def _is_wanted_since(self, topic: str, then: float) -> bool:
+    def _last_of(self, stream: _Stream, topic: bytes) -> _Last:
+        if topic not in stream.topics:
+            if self._numbers >= MOST_NUMBERS:
+                self._numbers = 0
+                for one in self._streams.values():
+                    one.topics.clear()
+            self._numbers += 1
+            stream.topics[topic] = _Last(topic.decode('utf-8', TEXT_ERRORS))
+        return stream.topics[topic]
+
+    def _is_wanted_since(self, last: _Last) -> bool:
         """What is published between two subscriptions is not missed."""
-        return any(since <= then and matches(pattern, topic) for pattern, since in self.since.items())
+        if self.since.get(last.topic, math.inf) <= last.came:
+            return True
+        return any(self.since[pattern] <= last.came and matches(pattern, last.topic)
+                   for pattern in self._wildcards)
 
     def _report(self, key: Key, count: int) -> None:
         if not self._unreported:
@@ -184,13 +228,8 @@ class Subscriptions:
 
     def _drop(self, key: Key, missed: int) -> None:
         self.drops += 1
+        self._has_dropped = True
         self._report(key, 1)
         while not self._unrepeated.has_room_for(key):  # a topic that is never used again must make room
             self._unrepeated.take_oldest()
         self._unrepeated.add(key, 1 + missed)
-
-
-def _message(body: bytes, missed: int) -> TopicMessage:
-    topic, message, content, number, _, reliable, publisher = msgpack.unpackb(body, raw=True)[:7]
-    return TopicMessage(topic.decode(), message.decode(), decode(content) if content else None,
-                        (publisher[0].decode(), publisher[1]), number, missed, reliable)

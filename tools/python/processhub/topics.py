@@ -1,9 +1,11 @@
-"""Topics, their patterns, and reports of lost publications. `*` is one token, and a final `>` is one or more."""
+"""Topics, their patterns, and reports of losses. `*` is one token, and a final `>` is one or more."""
 
 import dataclasses
 import re
+import urllib.parse
 
-from processhub.entity_keys import escape_key, unescape_key
+from processhub.encoding import TEXT_ERRORS
+from processhub.entity_keys import escape_key
 
 MISSED = 'ph.missed'  # the message that carries a Missed to a worker
 
@@ -15,7 +17,7 @@ def escape_topic_part(text: str) -> str:
 
 def unescape_topic_part(part: str) -> str:
     """The text that escape_topic_part() has made this token from."""
-    return unescape_key(part)
+    return '' if part == '%' else urllib.parse.unquote(part, errors=TEXT_ERRORS)
 
 
 def matches(pattern: str, topic: str) -> bool:
@@ -34,12 +36,14 @@ class DurableSubscription:
     def receiver_of(self, topic: str, message: str) -> str | None:
         """None if the publication does not match."""
         tokens, takes_rest = self.topic.split('.'), self.topic.endswith('{key}')
-        if message != self.message or not matches(self.topic.replace('{key}', '>' if takes_rest else '*'), topic):
+        pattern = self.topic.replace('{key}', '>' if takes_rest else '*')
+        if message != self.message or not matches(pattern, topic):
             return None
         if '{key}' not in tokens:
             return self.to
         rest = topic.split('.')[tokens.index('{key}'):]
-        return self.to.replace('{key}', escape_key(unescape_topic_part('.'.join(rest) if takes_rest else rest[0])))
+        part = '.'.join(rest) if takes_rest else rest[0]
+        return self.to.replace('{key}', escape_key(unescape_topic_part(part)))
 
 
 @dataclasses.dataclass(frozen=True)
