@@ -39,7 +39,7 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PROCESSHUB_SANITIZE)
   add_executable(call_costs costs.cpp)
   target_include_directories(call_costs PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(call_costs PRIVATE ph_build_options processhub::processhub)
+  target_link_libraries(call_costs PRIVATE ph_build_options processhub::processhub ph_dep_zmq)
   add_test(NAME checks/costs
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/costs.py" "$<TARGET_FILE:call_costs>")
   set_tests_properties(checks/costs PROPERTIES LABELS checks TIMEOUT 600 RUN_SERIAL ON SKIP_RETURN_CODE 77)

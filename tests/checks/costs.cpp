@@ -1,6 +1,7 @@
 // call_costs WHERE WHAT COUNT: does the same thing COUNT times, between two nodes in this process. costs.py
 // runs it under valgrind and strace with two counts; the difference is what one more costs.
 #include <poll.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -13,9 +14,12 @@
 #include <map>
 #include <new>
 #include <optional>
+#include <semaphore>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
+#include <zmq.hpp>
 
 #include "processhub/client.hpp"
 #include "processhub/processhub.hpp"
@@ -70,6 +74,7 @@ namespace ph = processhub;
 // clang-format off
 struct Add   { std::int64_t by = 1;     PROCESSHUB_FIELDS(by) };
 struct Total { std::int64_t value = 0;  PROCESSHUB_FIELDS(value) };
+struct Text  { std::string text{};      PROCESSHUB_FIELDS(text) };
 // clang-format on
 
 template <bool kInline>
@@ -77,6 +82,7 @@ class Counter : public ph::Worker {
  public:
   static void handlers(ph::Handlers<Counter>& h) {
     kInline ? h.template on<&Counter::add>(ph::run_inline) : h.template on<&Counter::add>();
+    h.template on<&Counter::echo>();
   }
 
   Total& state() { return total_; }
@@ -86,6 +92,7 @@ class Counter : public ph::Worker {
     total_.value += add.by;
     return total_;
   }
+  Text echo(Text text) { return text; }
   Total total_{};
 };
 
@@ -201,6 +208,60 @@ void call_as_a_client(ph::Hub& hub, int count) {
   for (int i = 0; i < count; ++i) good(client.call<Total>("x-" + std::to_string(i % kChildren), Add{}).get());
 }
 
+/// Sessions that say nothing after their hello. Real clients would add the counts of their own threads.
+class IdleClients {
+ public:
+  IdleClients(const std::string& endpoint, int count) {
+    socket_.connect(endpoint);
+    for (int i = 1; i <= count; ++i) {
+      using Id = std::tuple<std::tuple<std::string, int>>;
+      const auto hello =
+          "PH\1\1" + ph::encode(std::tuple(1, 1, std::string(), 1, Id({"idle", 1}), std::string(), 0, i));
+      zmq::message_t answer;  // see docs/reference/wire.md
+      if (!socket_.send(zmq::buffer(hello), zmq::send_flags::none) || !socket_.recv(answer) ||
+          !answer.to_string_view().starts_with("PH\1\1"))
+        std::exit(1);
+    }
+  }
+
+ private:
+  zmq::context_t context_{};
+  zmq::socket_t socket_{context_, zmq::socket_type::dealer};
+};
+
+/// Subscribers that a publication on "wanted" does not concern.
+struct Bystanders {
+  int clients = 0;   ///< they are idle
+  int patterns = 0;  ///< of the subscribing client, and as many of the node's program
+};
+
+/// One at a time, so that each has its own turn of the loop and of the client.
+void publish_beside(Bystanders bystanders, ph::Hub& hub, int count) {
+  constexpr std::chrono::minutes kPatience{1};
+  const auto connect = [&] { return good(ph::Client::connect({{hub.endpoint()}, {}, kPatience})); };
+  static std::vector<ph::Client> clients;
+  static std::counting_semaphore<> delivered{0};
+  auto& subscriber = clients.emplace_back(connect());
+  good(subscriber.subscribe(
+      "wanted", [](const ph::TopicMessage&) { delivered.release(); }, kPatience));
+  for (int i = 0; i < bystanders.patterns; ++i) {
+    const auto pattern = "other." + std::to_string(i) + (i % 2 == 0 ? ".>" : "");
+    good(subscriber.subscribe(
+        pattern, [](const ph::TopicMessage&) { std::abort(); }, kPatience));
+    good(hub.subscribe(pattern, [](const ph::TopicMessage&) { std::abort(); }));
+  }
+  static IdleClients idle(hub.endpoint(), bystanders.clients);
+  for (int i = 0; i < count; ++i) {
+    if (!hub.publish("wanted", Add{})) std::exit(1);
+    delivered.acquire();
+  }
+}
+
+void echo_large(ph::Hub& hub, int count) {
+  const Text text{std::string(1 << 20, 'x')};
+  for (int i = 0; i < count; ++i) good(hub.call<Text>("c", text, std::chrono::minutes(1)).get());
+}
+
 void read_sections(ph::Hub& /*hub*/, int count) {
   std::string text;
   for (int i = 0; i < count; ++i) text += "[child.order-" + std::to_string(i) + "]\ntype = counter\n";
@@ -211,15 +272,25 @@ void read_sections(ph::Hub& /*hub*/, int count) {
 
 int main(int argc, char** argv) {
   const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {
-      {"call", call_one_by_one},     {"calls", call_many_at_once}, {"cast", cast},
-      {"client", call_as_a_client},  {"start", start_children},    {"section", read_sections},
-      {"spread", call_many_workers}, {"keyed", call_with_keys},    {"workflow", run_workflows}};
+      {"call", call_one_by_one},
+      {"calls", call_many_at_once},
+      {"cast", cast},
+      {"client", call_as_a_client},
+      {"start", start_children},
+      {"section", read_sections},
+      {"spread", call_many_workers},
+      {"keyed", call_with_keys},
+      {"workflow", run_workflows},
+      {"large", echo_large},
+      {"publish", std::bind_front(publish_beside, Bystanders{})},
+      {"publish+clients", std::bind_front(publish_beside, Bystanders{.clients = 1'000})},
+      {"publish+patterns", std::bind_front(publish_beside, Bystanders{.patterns = 999})}};
   const std::string_view mode = argc == 4 ? argv[2] : "";
-  if (!modes.contains(mode))
-    return std::fputs(
-               "call_costs local|remote call|calls|spread|keyed|workflow|cast|client|start|section COUNT\n",
-               stderr),
-           2;
+  if (!modes.contains(mode)) {
+    std::fputs("call_costs local|remote WHAT COUNT, where WHAT is one of:", stderr);
+    for (const auto& known : modes) std::fprintf(stderr, " %s", known.first.data());
+    return std::fputs("\n", stderr), 2;
+  }
   std::optional<ph::TemporaryDirectory> folder;
   const auto key_file = mode == "spread" ? write_keys(folder.emplace()) : std::filesystem::path();
   const auto store = mode == "keyed" || mode == "workflow" ? "sqlite:" + (folder.emplace() / "db") : "";
@@ -232,7 +303,9 @@ int main(int argc, char** argv) {
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());
   modes.at(mode)(hub, std::atoi(argv[3]));
-  std::printf("%llu\n", static_cast<unsigned long long>(allocations.load()));
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  std::printf("%llu %ld\n", static_cast<unsigned long long>(allocations.load()), usage.ru_minflt);
   std::fflush(stdout);
   folder.reset();  // _Exit runs no destructors
   std::_Exit(0);   // a node that ends is dialled again by the others, for as long as they take to end

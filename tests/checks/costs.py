@@ -1,9 +1,10 @@
-"""costs.py PROGRAM: what one more call, cast, start and section costs, in counts and not in time.
+"""costs.py PROGRAM: what one more call, cast, publication, start and section costs, in counts, not in time.
 
 PROGRAM (costs.cpp) does the same thing a few times and many times; the difference is what one more costs.
 Instructions are counted by valgrind, system calls by strace, both for the two nodes together. A limit is
 about a fifth or more above what a busy machine counted: who makes a way longer has to say so here.
 """
+import os
 import re
 import shutil
 import subprocess
@@ -29,19 +30,27 @@ LIMITS = {
     ("local", "start"): (12, 48_000, 3),
     # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
     ("local", "section"): (30, 72_000, 1),
+    # To one client. It also goes to the other node.
+    ("local", "publish"): (24, 72_000, 110),
 }
+# Beside 1,000 idle clients, or 2,000 patterns that do not match, a publication takes no more instructions. To
+# visit each of them in a turn would cost more than the publication itself.
+BYSTANDERS, MOST_GROWTH = ("publish+clients", "publish+patterns"), 1.3
+# Of a remote echo of 1 MiB, with glibc's defaults. Each buffer that is not reused takes 256.
+MOST_PAGE_FAULTS = 100
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
          ("remote", "calls"): (2_000, 32_000), ("remote", "spread"): (2_000, 42_000),
          ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000),
-         ("local", "workflow"): (50, 250), ("remote", "keyed"): (500, 3_500)}
+         ("local", "workflow"): (50, 250), ("remote", "keyed"): (500, 3_500),
+         ("local", "publish"): (1_000, 4_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
 
 
-def run(command):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=200)
+def run(command, env=None):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=200, env=env)
     if done.returncode != 0:
         sys.exit(f"FAILED: {' '.join(command)}: {done.stderr}")
     return done
@@ -77,20 +86,41 @@ def costs(program, way):
             for less, more in zip(count(program, *way, few), count(program, *way, many))]
 
 
+def instructions_of_publication(program, what):
+    few, many = TIMES["local", "publish"]
+    less, more = (number(run([*VALGRIND, program, "local", what, str(times)]).stderr, r"I +refs: +([\d,]+)")
+                  for times in (few, many))
+    return (more - less) / (many - few)
+
+
+def page_faults_of_echo(program):
+    few, many = 50, 250
+    defaults = {**os.environ, "GLIBC_TUNABLES": ""}
+    less, more = (int(run([program, "remote", "large", str(times)], defaults).stdout.split()[1])
+                  for times in (few, many))
+    return (more - less) / (many - few)
+
+
+def is_exceeded(what, name, cost, limit):
+    print(f"{what:18}{name:13}{cost:9.1f} limit {limit:.7g}", "EXCEEDED" if cost > limit else "")
+    return cost > limit
+
+
 def main():
     if missing := [tool for tool in ("valgrind", "strace") if not shutil.which(tool)]:
         print("skipped: no", " and no ".join(missing))
         return SKIPPED
-    failed = False
+    program, exceeded = sys.argv[1], []
     with ThreadPoolExecutor(2) as pool:
-        found = pool.map(lambda way: costs(sys.argv[1], way), LIMITS)
-        for way, counted in zip(LIMITS, found):
-            for name, cost, limit in zip(COUNTED, counted, LIMITS[way]):
-                exceeded = cost > limit
-                failed = failed or exceeded
-                print(f"{' '.join(way):14}{name:13}{cost:9.1f} limit {limit}",
-                      "EXCEEDED" if exceeded else "")
-    return 1 if failed else 0
+        found = dict(zip(LIMITS, pool.map(lambda way: costs(program, way), LIMITS)))
+        beside = pool.map(lambda what: instructions_of_publication(program, what), BYSTANDERS)
+        for way, counted in found.items():
+            exceeded += [is_exceeded(' '.join(way), *one) for one in zip(COUNTED, counted, LIMITS[way])]
+        most = round(found["local", "publish"][1] * MOST_GROWTH)
+        exceeded += [is_exceeded(what, "instructions", cost, most) for what, cost in zip(BYSTANDERS, beside)]
+    faults = page_faults_of_echo(program)
+    exceeded.append(is_exceeded("remote large", "page faults", faults, MOST_PAGE_FAULTS))
+    return 1 if any(exceeded) else 0
 
 
 if __name__ == "__main__":
