@@ -92,6 +92,7 @@ def options(listing: str) -> str:
     """From `hubd --print-config`: a comment with the meaning and unit, then the key and its default."""
     titles = {'# this node': 'Node', '[hub]': 'Section `[hub]`', '# [hook.ID]': 'Section `[hook.ID]`',
               '# [entity.TYPE]': 'Section `[entity.TYPE]`',
+              '# [subscription.NAME]': 'Section `[subscription.NAME]`',
               '# [child.ID]': 'Sections `[child.ID]` and `[children.PREFIX]`'}
     sections: dict[str, list[list[str]]] = {}
     lines = listing.splitlines()
