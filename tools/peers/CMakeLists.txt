@@ -14,7 +14,7 @@ find_program(ph_nats_server nats-server)
 find_program(ph_redis_server redis-check-rdb)
 mark_as_advanced(ph_grpc_plugin ph_caf_core ph_caf_io ph_nats ph_nats_server ph_redis_server)
 
-ph_library(ph_peer GLOBS peer.cpp server.cpp ../hub-bench/measure/report.cpp ../hub-bench/measure/own_process.cpp
+ph_library(ph_peer GLOBS bus.cpp peer.cpp server.cpp ../hub-bench/measure/report.cpp ../hub-bench/measure/own_process.cpp
            PUBLIC nlohmann_json::nlohmann_json PRIVATE fmt::fmt)
 
 function(ph_add_peer name)
@@ -22,6 +22,7 @@ function(ph_add_peer name)
 endfunction()
 
 ph_add_peer(processhub processhub)
+target_sources(peer-processhub PRIVATE processhub_bus.cpp)
 ph_executable(peer-http SOURCES http_peer.cpp LIBS ph_dep_microhttpd_linked)
 ph_add_peer(zeromq ph_dep_zmq)
 ph_add_peer(bare processhub ph_dep_zmq)

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <memory>
 #include <stdexcept>
+#include <vector>
 
 #include "tools/peers/peer.hpp"
 
@@ -35,12 +36,14 @@ using Connection = std::unique_ptr<natsConnection, Free>;
 using Subscription = std::unique_ptr<natsSubscription, Free>;
 using Message = std::unique_ptr<natsMsg, Free>;
 
-Connection open(const std::string& address, bool at_once) {
+/// `shares_threads`: otherwise each subscription has its own.
+Connection open(const std::string& address, bool at_once, bool shares_threads = false) {
   natsOptions* made = nullptr;
   check(natsOptions_Create(&made));
   const std::unique_ptr<natsOptions, Free> options(made);
   check(natsOptions_SetURL(made, address.c_str()));
   check(natsOptions_SetSendAsap(made, at_once));
+  check(natsOptions_UseGlobalMessageDelivery(made, shares_threads));
   natsConnection* connection = nullptr;
   check(natsConnection_Connect(&connection, made));
   return Connection(connection);
@@ -129,10 +132,42 @@ class NatsPeer final : public Peer {
   Subscription answers_{};
 };
 
+class NatsBus final : public Bus {
+ public:
+  void subscribe(const std::string& address, const Audience& audience) override {
+    for (std::uint64_t i = 0; i < audience.subscribers; ++i) {
+      if (i == 0 || !audience.are_workers) subscribers_.push_back(open(address, false, true));
+      for (std::uint64_t topic = 0; topic < audience.topics; ++topic) {
+        natsSubscription* made = nullptr;
+        check(natsConnection_Subscribe(&made, subscribers_.back().get(), topic_name(topic).c_str(),
+                                       on_message, nullptr));
+        check(natsSubscription_SetPendingLimits(made, -1, -1));
+      }
+      check(natsConnection_Flush(subscribers_.back().get()));
+    }
+    publisher_ = open(address, false);
+  }
+  void publish(const std::string& topic, const std::string& text) override {
+    check(
+        natsConnection_Publish(publisher_.get(), topic.c_str(), text.data(), static_cast<int>(text.size())));
+  }
+
+ private:
+  static void on_message(natsConnection* /*connection*/, natsSubscription* /*from*/, natsMsg* message,
+                         void* /*self*/) {
+    natsMsg_Destroy(message);
+    g_delivered.fetch_add(1, std::memory_order_relaxed);
+  }
+
+  std::vector<Connection> subscribers_{};
+  Connection publisher_{};
+};
+
 }  // namespace
 }  // namespace processhub::peers
 
 int main() {
   processhub::peers::NatsPeer peer;
-  processhub::peers::run_peer(peer, nullptr);
+  processhub::peers::NatsBus bus;
+  processhub::peers::run_peer(peer, nullptr, &bus);
 }

@@ -81,30 +81,39 @@ Json measure(Workers& workers, const Json& command) {
   return out;
 }
 
-Json obey(Peer& peer, Workers* workers, const Json& command) {
+Audience audience_of(const Json& command) {
+  return {command.at("subscribers"), command.at("topics"), command.at("are_workers")};
+}
+
+Json obey(Peer& peer, Workers* workers, Bus* bus, const Json& command) {
   const std::string what = command.at("do");
   if (what == "serve") return {{"address", peer.serve()}};
   if (what == "measure") return measure(peer, command);
   if (what == "workers" && workers != nullptr) return measure(*workers, command);
+  if (what == "cpu") return {{"seconds", cpu_seconds()}};
+  if (what == "subscribe" && bus != nullptr)
+    return bus->subscribe(command.at("address"), audience_of(command)), Json::object();
+  if (what == "publish" && bus != nullptr) return publish_for_a_while(*bus, audience_of(command), command);
   throw std::invalid_argument("no such command: " + what);
 }
 
 }  // namespace
 
-void wait_for(const std::function<bool()>& done, std::chrono::seconds limit) {
+void wait_for(const std::function<bool()>& done, std::chrono::seconds limit,
+              std::chrono::microseconds pause) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
   while (!done()) {
     if (std::chrono::steady_clock::now() > deadline)
       throw std::runtime_error("it takes over " + std::to_string(limit.count()) + " s");
-    std::this_thread::sleep_for(std::chrono::microseconds(50));
+    std::this_thread::sleep_for(pause);
   }
 }
 
-void run_peer(Peer& peer, Workers* workers) {
+void run_peer(Peer& peer, Workers* workers, Bus* bus) {
   for (std::string line; std::getline(std::cin, line);) {
     Json answer;
     try {
-      answer = obey(peer, workers, Json::parse(line));
+      answer = obey(peer, workers, bus, Json::parse(line));
     } catch (const std::exception& error) {
       answer = {{"error", error.what()}};
     }

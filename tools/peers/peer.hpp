@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/peers/bus.hpp"
+
 namespace processhub::peers {
 
 inline constexpr std::uint64_t kInFlight = 1'000;
@@ -41,15 +43,18 @@ class Workers {
 };
 
 /// What main() does: obeys the commands of hub-bench until stdin ends, and with it the process, whatever
-/// threads it has. `workers` may be null.
-[[noreturn]] void run_peer(Peer& peer, Workers* workers);
+/// threads it has. `workers` and `bus` may be null.
+[[noreturn]] void run_peer(Peer& peer, Workers* workers, Bus* bus = nullptr);
 
 /// Looks again and again until it is so. Throws when that takes longer.
-void wait_for(const std::function<bool()>& done, std::chrono::seconds limit = std::chrono::minutes(1));
+void wait_for(const std::function<bool()>& done, std::chrono::seconds limit = std::chrono::minutes(1),
+              std::chrono::microseconds pause = std::chrono::microseconds(50));
 
 /// Runs a server of the system that listens at `port`, until this process ends. Returns when it can be
 /// reached. `arguments` begin with the name it is called by.
 void run_server(const std::string& program, std::vector<std::string> arguments, int port);
+/// Of this process and its server together.
+double cpu_seconds();
 /// One of 127.0.0.1 that nobody uses.
 int free_port();
 

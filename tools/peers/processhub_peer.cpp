@@ -19,6 +19,7 @@
 #include "processhub/processhub.hpp"
 #include "tools/peers/counter_calls.hpp"
 #include "tools/peers/peer.hpp"
+#include "tools/peers/processhub_bus.hpp"
 #include "transport/zmq/security/curve_keys.hpp"
 
 namespace processhub::peers {
@@ -224,5 +225,5 @@ class ProcessHubPeer final : public Peer, public Workers {
 
 int main(int argc, char** argv) {
   processhub::peers::ProcessHubPeer peer(argc > 1 ? argv[1] : "");
-  processhub::peers::run_peer(peer, &peer);
+  processhub::peers::run_peer(peer, &peer, processhub::peers::make_processhub_bus().get());
 }

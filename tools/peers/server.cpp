@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::chrono::seconds kPatience{10};
 
+pid_t g_server = 0;
+
 sockaddr_in at_port(int port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -35,6 +37,10 @@ bool listens(int port) {
 }
 
 }  // namespace
+
+double cpu_seconds() {
+  return hub_bench::cpu_seconds_of(::getpid()) + (g_server != 0 ? hub_bench::cpu_seconds_of(g_server) : 0);
+}
 
 int free_port() {
   const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -58,6 +64,7 @@ void run_server(const std::string& program, std::vector<std::string> arguments, 
     ::execv(program.c_str(), words.data());
     ::_exit(127);
   }
+  g_server = pid;
   wait_for([port] { return listens(port); }, kPatience);
 }
 

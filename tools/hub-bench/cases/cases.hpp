@@ -67,6 +67,7 @@ void add_growth_cases(std::vector<Case>& cases);
 void add_host_cases(std::vector<Case>& cases);
 void add_message_cases(std::vector<Case>& cases);
 void add_overload_cases(std::vector<Case>& cases);
+void add_topic_cases(std::vector<Case>& cases);
 void add_watch_cases(std::vector<Case>& cases);
 void add_workflow_cases(std::vector<Case>& cases);
 
@@ -77,5 +78,12 @@ Floors measure_floors(const Options& options);
 
 /// With --peers, instead of the cases.
 void measure_peers(Bench& bench);
+
+struct PeerProgram {
+  std::string name{};
+  std::vector<std::string> command{};
+};
+/// The part of measure_peers() for systems with topics.
+void measure_deliveries(Bench& bench, const std::vector<PeerProgram>& systems);
 
 }  // namespace processhub::hub_bench

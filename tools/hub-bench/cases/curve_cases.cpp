@@ -90,7 +90,7 @@ void by_workers(Bench& bench) {
 /// Calls in flight to one node share a frame, and its wake-ups: the same number spread over more nodes takes
 /// more of them.
 void by_nodes(Bench& bench) {
-  for (const std::uint32_t nodes : {3U, 6U, 12U, kMaxNodes}) {
+  for (const std::uint32_t nodes : {3U, 6U, 12U, 20U}) {
     Cluster cluster(nodes, elsewhere(nodes));
     start_workers(cluster, kSpread);
     const auto name = fmt::format("calls to workers on {} other nodes", nodes - 1);

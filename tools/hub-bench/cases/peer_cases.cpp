@@ -127,6 +127,11 @@ void measure_peers(Bench& bench) {
   }
   report(bench, kBetween, all, between);
   report(bench, kInside, with_workers, inside);
+  std::vector<PeerProgram> with_topics;
+  for (const auto& system : all)
+    if (system.name == "ProcessHub, pool" || system.name == "NATS" || system.name == "Redis")
+      with_topics.push_back({system.name, system.command});
+  measure_deliveries(bench, with_topics);
 }
 
 }  // namespace processhub::hub_bench

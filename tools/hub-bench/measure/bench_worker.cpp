@@ -23,7 +23,7 @@ std::uint32_t number_of(std::string_view id) {
 }
 
 bool lives_elsewhere(std::uint32_t number) {
-  for (std::uint32_t slot = 0; slot < kMaxNodes; ++slot) {
+  for (std::uint32_t slot = 0; slot < g_board->slots_used; ++slot) {
     const auto& node = g_board->nodes[slot];
     if (slot != g_slot && node.alive.load() && node.live[number].load() != 0) return true;
   }

@@ -11,7 +11,7 @@
 
 namespace processhub::hub_bench {
 
-inline constexpr std::uint32_t kMaxNodes = 20;
+inline constexpr std::uint32_t kMaxNodes = 51;
 inline constexpr std::uint32_t kMaxChildren = 1'000'000;
 
 /// What one node process writes. `changed_at` is written last, after what changed.
@@ -29,6 +29,7 @@ struct NodeSlot {
 
 struct Board {
   std::array<NodeSlot, kMaxNodes> nodes{};
+  std::atomic<std::uint32_t> slots_used{0};
   std::atomic<std::uint64_t> doubled{
       0};  ///< starts of a child while a worker of it was alive on another living node
 };

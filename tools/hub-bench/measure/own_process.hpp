@@ -1,6 +1,8 @@
 // What a process measures of itself.
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <filesystem>
 #include <string>
@@ -10,6 +12,9 @@ namespace processhub::hub_bench {
 
 /// CLOCK_MONOTONIC in ns: the same for all processes of a machine.
 std::int64_t now_ns();
+
+/// Of this process or a child, with all its threads.
+double cpu_seconds_of(pid_t process);
 
 /// Bytes of memory that no file and no other process stands behind.
 std::uint64_t anonymous_memory();

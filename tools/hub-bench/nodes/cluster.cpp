@@ -41,6 +41,7 @@ Json Cluster::hub_command(std::uint32_t index, double weight) const {
 void Cluster::prepare_node() {
   const auto index = static_cast<std::uint32_t>(nodes_.size());
   slot(index).alive = true;
+  board_->slots_used = std::max(board_->slots_used.load(), index + 1);
   nodes_.emplace_back(index, board_.descriptor());
 }
 

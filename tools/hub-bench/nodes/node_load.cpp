@@ -264,6 +264,32 @@ Json NodeProgram::casts(const Json& command) {
   return {{"rate", per_second(count, since)}};
 }
 
+Json NodeProgram::count_marks(const Json& /*command*/) {
+  hub_->subscribe("mark", [this](const TopicMessage&) { ++own_slot().handled; }).value();
+  return Json::object();
+}
+
+/// {size, count, peers}: to nobody. A mark follows each burst, and at most two bursts are in flight.
+Json NodeProgram::publications(const Json& command) {
+  constexpr std::uint64_t kBurst = 1'000;
+  const std::uint64_t bursts = command.at("count").get<std::uint64_t>() / kBurst;
+  const std::uint32_t peers = command.at("peers");
+  const Note note{std::string(command.at("size").get<std::size_t>(), 'x')};
+  const auto await = [&](std::uint64_t marks) {
+    for (std::uint32_t peer = 1; peer <= peers; ++peer) wait_handled(board_->nodes.at(peer), marks);
+  };
+  for (std::uint32_t peer = 1; peer <= peers; ++peer) board_->nodes.at(peer).handled = 0;
+  const auto since = now_ns();
+  for (std::uint64_t burst = 0; burst < bursts; ++burst) {
+    for (std::uint64_t i = 0; i < kBurst; ++i)
+      if (const auto sent = hub_->publish(i + 1 < kBurst ? "news" : "mark", note); !sent)
+        throw std::runtime_error("publish: " + sent.error().message);
+    await(burst);
+  }
+  await(bursts);
+  return {{"rate", per_second(bursts * kBurst, since)}};
+}
+
 /// {from, to, count}: one worker casts to another on this node.
 Json NodeProgram::worker_casts(const Json& command) {
   const std::uint64_t count = command.at("count");

@@ -69,6 +69,8 @@ NodeProgram::Command NodeProgram::find(const std::string& name) {
       {"shelves", &NodeProgram::shelves},
       {"overload", &NodeProgram::overload},
       {"casts", &NodeProgram::casts},
+      {"count_marks", &NodeProgram::count_marks},
+      {"publications", &NodeProgram::publications},
       {"worker_casts", &NodeProgram::worker_casts},
       {"ping_pong", &NodeProgram::ping_pong},
       {"raw_server", &NodeProgram::raw_server},

@@ -47,6 +47,8 @@ class NodeProgram {
   Json shelves(const Json& command);
   Json overload(const Json& command);
   Json casts(const Json& command);
+  Json count_marks(const Json& command);
+  Json publications(const Json& command);
   Json worker_casts(const Json& command);
   Json ping_pong(const Json& command);
   Json raw_server(const Json& command);
