@@ -62,7 +62,7 @@ class ShortText : public std::string_view {
 
 }  // namespace processhub
 
-/// @cond
+namespace std {
 template <>
-struct std::hash<processhub::ShortText> : std::hash<std::string_view> {};
-/// @endcond
+struct hash<processhub::ShortText> : hash<string_view> {};
+}  // namespace std
