@@ -23,6 +23,13 @@ class RecentMap {
       entry->second = std::move(before->second);
     return entry->second;
   }
+  /// Removes it. An empty value if there is none.
+  Value take(const Key& key) {
+    auto newest = recent_.extract(key);
+    auto before = older_.extract(key);
+    return newest ? std::move(newest.mapped()) : before ? std::move(before.mapped()) : Value();
+  }
+  bool empty() const { return recent_.empty() && older_.empty(); }
   void expire(Time now) {
     if (now < period_ends_) return;
     older_ = std::exchange(recent_, {});

@@ -27,6 +27,7 @@ class ChildRoutes {
     std::uint64_t drain = 0;     ///< number of the open question
     std::uint64_t next = 0;      ///< the link it takes then; 0: any
     Time since{};                ///< when the first question was put
+    NodeId mailbox{};  ///< where the last drain was answered; earlier messages may not be handled yet
     std::deque<ClientRequest> held{};
 
     bool under_way() const { return last != answered; }

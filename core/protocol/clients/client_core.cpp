@@ -188,7 +188,7 @@ ClientCore::LinkId ClientCore::way_of(const std::string& child) {
   const auto link = any_usable();
   if (link == 0) return 0;
   if (way != nullptr)
-    way->link = link;
+    change_link(child, *way, link);
   else
     ways_.add(child, link);
   return link;
@@ -261,7 +261,7 @@ void ClientCore::take_replies(LinkId id) {
 void ClientCore::on_call_reply(LinkId id, CallReply reply) {
   auto call = calls_.take_if(reply.token, [&](const Open& open) { return open.link == id; });
   if (!call) return;
-  if (call->drain) return on_drain_reply(std::move(*call), reply.code);
+  if (call->drain) return on_drain_reply(std::move(*call), reply);
   if (reply.code != ErrorCode{})
     return fail(*call, error_from_text(reply.code, std::move(reply.body), reply.answered), reply.at);
   if (auto* way = ways_.find(call->child); way != nullptr && way->link == id)
@@ -272,7 +272,10 @@ void ClientCore::on_call_reply(LinkId id, CallReply reply) {
 }
 
 /// Other errors say nothing of what was sent before.
-void ClientCore::on_drain_reply(Open question, ErrorCode code) {
+void ClientCore::on_drain_reply(Open question, const CallReply& reply) {
+  const auto code = reply.code;
+  if (auto* way = ways_.drained_by(question.child, question.number); way != nullptr && code == ErrorCode{})
+    way->mailbox = reply.at;
   if (code == ErrorCode{} || code == ErrorCode::no_such_child || code == ErrorCode::stopped)
     return end_drain(question.child, question.number);
   question.deadline = std::min(question.deadline, now_ + kDrainAgain);

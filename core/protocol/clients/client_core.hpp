@@ -109,6 +109,7 @@ class ClientCore {
   LinkId way_of(const std::string& child);
   bool open_session(LinkId id) const;
   void drain(const std::string& child, Way& way, LinkId next);
+  void change_link(const std::string& child, Way& way, LinkId link);
   void drain_again(const std::string& child, std::uint64_t number);
   void end_drain(const std::string& child, std::uint64_t number);
   void retire(LinkId id);
@@ -130,7 +131,7 @@ class ClientCore {
   void take_replies(LinkId id);
   void take_news(Link& link);
   void on_call_reply(LinkId id, CallReply reply);
-  void on_drain_reply(Open question, ErrorCode code);
+  void on_drain_reply(Open question, const CallReply& reply);
   void on_admin_reply(AdminReply reply);
   void follow(LinkId from, const Open& call, NodeId at);
   void drop(LinkId id, const Error& why);

@@ -15,6 +15,15 @@ constexpr Duration kMembersAgain = std::chrono::milliseconds(250);  // sees a no
 // Who asks nothing only has to know addresses, for the day when its node goes. There may be hundreds.
 constexpr Duration kMembersWhileIdle = std::chrono::seconds(2);
 constexpr Duration kRetired = std::chrono::seconds(1);  // is kept for its topics, and not tried anew
+
+CallRequest flush_of(const std::string& child, std::uint64_t number) {
+  CallRequest question;
+  question.token = number;
+  question.id = child;
+  question.flush = true;
+  question.timeout = kSweepPatience;
+  return question;
+}
 }  // namespace
 
 bool ClientCore::usable(LinkId id) const {
@@ -144,14 +153,21 @@ void ClientCore::retire(LinkId id) {
 }
 
 void ClientCore::drain(const std::string& child, Way& way, LinkId next) {
-  CallRequest question;
-  question.token = ++last_number_;
-  question.id = child;
-  question.flush = true;
-  question.timeout = kSweepPatience;
+  const auto question = flush_of(child, ++last_number_);
   if (!links_.at(way.link).session.call(question)) return;
   ways_.begin_drain(child, way, question.token, next, now_);
   calls_.add({way.link, now_ + kSweepPatience, child, question.token, {}, true});
+}
+
+/// A mailbox is forwarded if its child moves. The new node has to know of it, or it would not drain that
+/// route.
+void ClientCore::change_link(const std::string& child, Way& way, LinkId link) {
+  way.link = link;
+  auto& session = links_.at(link).session;
+  if (!way.mailbox || way.mailbox == session.node() || now_ - way.since >= kNothingUnderWay) return;
+  auto notice = flush_of(child, ++last_number_);  // nothing waits for its answer
+  notice.origin = way.mailbox;
+  session.call(notice);
 }
 
 /// No answer, or one that says nothing of what was sent before: the question is put again. Whichever is
@@ -167,7 +183,7 @@ void ClientCore::end_drain(const std::string& child, std::uint64_t number) {
   auto* way = ways_.drained_by(child, number);
   if (way == nullptr) return;
   ways_.end_drain(child, *way);
-  if (usable(way->next)) way->link = std::exchange(way->next, 0);
+  if (usable(way->next)) change_link(child, *way, std::exchange(way->next, 0));
   for (auto& request : std::exchange(way->held, {})) route(std::move(request));
 }
 

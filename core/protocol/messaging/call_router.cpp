@@ -394,6 +394,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
   // Only this node knows that a call waits for the store. It must say so before the client gives up.
   if (durables_.on() && calls_.may_be_durable(request.id))
     until -= std::clamp(request.timeout / 20, Duration::zero(), kWayBack);
+  if (request.flush && request.origin) drains_.inherit(request.id, request.origin);
   request.origin = ctx_.self();
   request.hops = 0;
   if (request.token != 0) {

@@ -30,12 +30,32 @@ bool RouteDrains::follow(const std::string& id, Trail& trail, NodeId to) {
   if (drains_.contains(id)) return false;
   const auto former = std::exchange(trail.node, to);
   const bool recent = ctx_.now - std::exchange(trail.when, ctx_.now) < kTrailCold;
-  if (!former || former == to || former == ctx_.self() || !recent || mutated(Mutation::overtakes_moves))
-    return true;
+  if (recent && former != to && begins_drain(id, former, to)) return false;
+  return inherited_.empty() || !begins_inherited_drain(id, to);
+}
+
+bool RouteDrains::begins_drain(const std::string& id, NodeId former, NodeId to) {
+  if (!former || former == to || former == ctx_.self() || mutated(Mutation::overtakes_moves)) return false;
   Drain drain{former, 0, {}, ctx_.now};
-  if (!ask(id, drain)) return true;
-  drains_.emplace(id, drain);
-  return false;
+  return ask(id, drain) && drains_.emplace(id, drain).second;
+}
+
+void RouteDrains::inherit(const std::string& id, NodeId at) {
+  if (!links_.has_session(at)) return;
+  auto& nodes = inherited_.use(local_hash(id), ctx_.now);
+  if (std::ranges::find(nodes, at) == nodes.end()) nodes.push_back(at);
+}
+
+/// One route at a time; the next message asks for the others.
+bool RouteDrains::begins_inherited_drain(const std::string& id, NodeId to) {
+  bool has_begun = false;
+  for (const auto node : inherited_.take(local_hash(id))) {
+    if (has_begun)
+      inherit(id, node);
+    else
+      has_begun = begins_drain(id, node, to);
+  }
+  return has_begun;
 }
 
 /// False: there is no way over the former node.
@@ -74,6 +94,7 @@ void RouteDrains::on_session_end(NodeId peer) {
 
 void RouteDrains::tick() {
   entity_trails_.expire(ctx_.now);
+  inherited_.expire(ctx_.now);
   for (auto it = drains_.begin(); it != drains_.end();) {
     const auto drain = it++;
     if (drain->second.until <= ctx_.now) ask_again(drain);
@@ -81,7 +102,7 @@ void RouteDrains::tick() {
 }
 
 Time RouteDrains::next_deadline() const {
-  Time due = entity_trails_.next_deadline();
+  Time due = std::min(entity_trails_.next_deadline(), inherited_.next_deadline());
   for (const auto& [id, drain] : drains_) due = std::min(due, drain.until);
   return due;
 }

@@ -25,6 +25,8 @@ class RouteDrains {
   bool keeps_order(const Child& child, NodeId to);
   /// The same for an entity, which outlives its activations.
   bool keeps_order(const std::string& entity, NodeId to);
+  /// A client has changed to this node, and its earlier messages may still be in the child's mailbox at `at`.
+  void inherit(const std::string& id, NodeId at);
   bool contains(const std::string& id) const { return drains_.contains(id); }
   /// This node has sent it something.
   bool knows_way(const Child& child) const {
@@ -53,6 +55,8 @@ class RouteDrains {
   using All = std::map<std::string, Drain>;
 
   bool follow(const std::string& id, Trail& trail, NodeId to);
+  bool begins_drain(const std::string& id, NodeId former, NodeId to);
+  bool begins_inherited_drain(const std::string& id, NodeId to);
   bool ask(const std::string& id, Drain& drain);
   void ask_again(All::iterator drain);
   void end(All::iterator drain);
@@ -64,6 +68,7 @@ class RouteDrains {
   RecentMap<std::uint64_t, Trail> entity_trails_{kTrailCold};  ///< by the hash of the id
   All drains_{};                                               ///< by id
   std::uint32_t questions_ = 0;
+  RecentMap<std::uint64_t, std::vector<NodeId>> inherited_{kTrailCold};  ///< by the hash of the id
 };
 
 }  // namespace processhub::protocol

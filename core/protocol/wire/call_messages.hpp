@@ -78,7 +78,8 @@ void open_envelope(ChildMessage& message);
 
 struct CallRequest : ChildMessage {
   static constexpr std::string_view name = "call_request";
-  NodeId origin{};          ///< who gets the reply; no node: the sender
+  /// Who gets the reply; no node: the sender. In a client's flush: the node where its earlier messages are.
+  NodeId origin{};
   std::uint64_t token = 0;  ///< 0: a cast
   std::string id{};
   Duration timeout{};
