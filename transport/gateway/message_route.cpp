@@ -54,9 +54,8 @@ std::vector<const HandlerEntry*> handlers_of_receivers(const Hub::Impl& hub,
                                                        const Subscriptions& subscriptions,
                                                        const MessageRoute& route) {
   std::vector<const HandlerEntry*> handlers;
-  for (const auto& rule : subscriptions.rules())
-    if (const auto* type =
-            rule.matches(route.id, route.message) ? hub.worker_class_of(rule.receiver_of(route.id)) : nullptr)
+  for (const auto* rule : subscriptions.matching(route.id, route.message))
+    if (const auto* type = hub.worker_class_of(rule->receiver_of(route.id)))
       if (const auto* handler = type->find(route.message)) handlers.push_back(handler);
   return handlers;
 }

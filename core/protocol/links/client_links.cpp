@@ -73,12 +73,17 @@ void ClientLinks::announce_leave() {
   }
 }
 
-bool ClientLinks::all_gone() const {
-  return std::none_of(clients_.rbegin(), clients_.rend(), [&](const Client& client) {
-    const bool may_call =
-        client.calls || client.session.has_gap() || client.session.queued_bytes(Lane::control) > 0;
-    return may_call && ctx_.now - client.last_heard < kQuietClient;
-  });
+/// A leaving node asks in each turn, so the client that it waited for last is tried first.
+bool ClientLinks::all_gone() {
+  const auto is_heard = [this](const Client& one) { return ctx_.now - one.last_heard < kQuietClient; };
+  const auto may_call = [](const Client& one) {
+    return one.calls || one.session.has_gap() || one.session.queued_bytes(Lane::control) > 0;
+  };
+  const auto last = by_key_.find(waited_for_);
+  if (last != by_key_.end() && is_heard(*last->second) && may_call(*last->second)) return false;
+  for (auto client = clients_.rbegin(); client != clients_.rend() && is_heard(*client); ++client)
+    if (may_call(*client)) return waited_for_ = client->session.id(), false;
+  return true;
 }
 
 /// Clients may go without a goodbye, so the one that is silent longest makes room. One that is heard stays.

@@ -60,7 +60,7 @@ class ClientLinks {
   void close() { closed_ = true; }
   /// Every client knows that this node is leaving, and none that sent messages is still connected. A silent
   /// client is not waited for.
-  bool all_gone() const;
+  bool all_gone();
 
   void on_hello(RouteId route, const PrincipalPtr& who, const Hello& hello);
   /// False: the session is not a client's.
@@ -119,6 +119,7 @@ class ClientLinks {
   std::vector<std::uint64_t> touched_{};
   std::set<std::pair<Time, std::uint64_t>> due_{};
   std::uint64_t refused_as_too_many_ = 0;
+  std::uint64_t waited_for_ = 0;  ///< by all_gone()
   bool leaving_ = false;
   bool closed_ = false;
 };
