@@ -13,7 +13,6 @@ inline constexpr std::size_t kMostFreedBytesKept = 64 << 20;
 
 /// How much freed memory a heap should keep for messages of this size.
 constexpr std::size_t freed_bytes_for(std::size_t message_size) {
-  if (message_size < kLargeMessage) return 0;
   return message_size <= (1 << 20) + kLargeMessage ? kMostFreedBytesKept / 4 : kMostFreedBytesKept;
 }
 

@@ -16,14 +16,13 @@ std::size_t size_of(const TopicMessage& message) {
 protocol::Subscriber subscriber_of(SubscriptionId id) { return {protocol::SubscriberKind::program, id}; }
 }  // namespace
 
-SubscriptionId ClientTopics::add(std::string pattern, Handler handler, MissedHandler on_missed) {
+SubscriptionId ClientTopics::add(const std::string& pattern, Handler handler, MissedHandler on_missed) {
   if (home_.left()) return 0;
   const LockGuard lock(mutex_);
   const auto id = ++last_subscription_;
   if (++patterns_[pattern] == 1) changed_patterns_.insert(pattern);
   tree_.add(subscriber_of(id), pattern);
   auto& subscription = subscriptions_[id];
-  subscription.pattern = std::move(pattern);
   subscription.losses.set_reporting(static_cast<bool>(on_missed));
   subscription.handlers =
       std::make_shared<const Handlers>(Handlers{std::move(handler), std::move(on_missed)});
@@ -35,7 +34,8 @@ void ClientTopics::remove(SubscriptionId id) {
   const LockGuard lock(mutex_);
   const auto known = subscriptions_.find(id);
   if (known == subscriptions_.end()) return;
-  if (const auto pattern = patterns_.find(known->second.pattern); --pattern->second == 0) {
+  const auto pattern = patterns_.find(*tree_.patterns_of(subscriber_of(id)).begin());
+  if (--pattern->second == 0) {
     changed_patterns_.insert(pattern->first);
     patterns_.erase(pattern);
   }

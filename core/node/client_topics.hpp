@@ -31,7 +31,7 @@ class ClientTopics {
   static constexpr std::size_t kMostWaitingBytes = 64 << 20;  ///< which the last publication may exceed
 
   // The node learns of a change with the next request of the kind `subscribe`.
-  SubscriptionId add(std::string pattern, Handler handler, MissedHandler on_missed = {});
+  SubscriptionId add(const std::string& pattern, Handler handler, MissedHandler on_missed = {});
   void remove(SubscriptionId id);
   /// All patterns, or only the changes since the last call.
   protocol::SubscribeArgs patterns(bool changes);
@@ -54,7 +54,6 @@ class ClientTopics {
     MissedHandler on_missed{};
   };
   struct Subscription {
-    std::string pattern{};
     std::shared_ptr<const Handlers> handlers{};
     Losses losses{};
     std::vector<Missed>

@@ -67,7 +67,6 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (!parts.types.error().empty()) return {ErrorCode::invalid, parts.types.error()};
   auto first_host = prepare_hosts(parts.types, config);
   if (!first_host) return first_host.error();
-  if (const auto entities = declared_entities(parts.types, config); !entities) return entities.error();
   if (auto good = check_subscription_receivers(parts.types, config); !good) return good.error();
   const runtime::SignalsBlocked for_our_threads;
   auto hooks = parts.hook_functions.make(config);

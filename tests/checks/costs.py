@@ -60,10 +60,14 @@ def number(text, pattern):
     return int(re.search(pattern, text, re.MULTILINE).group(1).replace(",", ""))
 
 
+def instructions_of(command):
+    return number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)")
+
+
 def count(program, where, what, times):
     command = [program, where, what, str(times)]
     allocations = int(run(command).stdout.split()[0])
-    instructions = number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)")
+    instructions = instructions_of(command)
     if not may_trace():
         return allocations, instructions, 0, 0
     calls = run(STRACE + command).stderr
@@ -88,8 +92,7 @@ def costs(program, way):
 
 def instructions_of_publication(program, what):
     few, many = TIMES["local", "publish"]
-    less, more = (number(run([*VALGRIND, program, "local", what, str(times)]).stderr, r"I +refs: +([\d,]+)")
-                  for times in (few, many))
+    less, more = (instructions_of([program, "local", what, str(times)]) for times in (few, many))
     return (more - less) / (many - few)
 
 

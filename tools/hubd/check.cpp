@@ -180,6 +180,25 @@ Result<void> check_args(const HubConfig& hub, const WorkerTypes& types) {
   return {};
 }
 
+/// Returns the doubts about the types, entities and subscriptions of all hubs.
+Result<std::vector<std::string>> verify_hubs(NodeConfig config, const config::Places& places) {
+  for (auto& hub : config.hubs)
+    if (hub.listen.empty()) hub.listen = "tcp://127.0.0.1:0";  // a start may still get it as a flag
+  const auto loaded = prepare(config, places);
+  if (!loaded) return loaded.error();
+  auto doubts = loaded->types.doubts();
+  for (const auto& hub : config.hubs) {
+    const auto types = with_types_of_host(hub, loaded->types);
+    if (!types) return of_hub(hub, places, types.error());
+    if (auto ok = check_hub(hub, *types, loaded->strategies, loaded->hooks); !ok)
+      return of_hub(hub, places, ok.error());
+    for (auto& doubt : doubts_about_entities(*types, hub)) doubts.push_back(std::move(doubt));
+    for (const auto& doubt : doubts_about_subscriptions(*types, hub))
+      doubts.push_back(places.of(hub.hub_id, doubt) + doubt);
+  }
+  return doubts;
+}
+
 }  // namespace
 
 std::vector<std::string> warnings_about(const NodeConfig& config, const char* const* environment) {
@@ -203,22 +222,13 @@ std::vector<std::string> ports_in_use(const NodeConfig& config) {
 }
 
 Result<void> verify(const NodeConfig& config, const config::Places& places) {
-  auto listening = config;
-  for (auto& hub : listening.hubs)
-    if (hub.listen.empty()) hub.listen = "tcp://127.0.0.1:0";  // a start may still get it as a flag
-  const auto loaded = prepare(listening, places);
-  if (!loaded) return loaded.error();
-  for (const auto& hub : listening.hubs) {
-    const auto types = with_types_of_host(hub, loaded->types);
-    if (!types) return of_hub(hub, places, types.error());
-    if (auto ok = check_hub(hub, *types, loaded->strategies, loaded->hooks); !ok)
-      return of_hub(hub, places, ok.error());
-  }
-  return {};
+  const auto doubts = verify_hubs(config, places);
+  return doubts ? Result<void>() : doubts.error();
 }
 
 Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config::Places& places) {
-  if (auto ok = verify(config, places); !ok) return as_mistake(ok.error());
+  auto doubts = verify_hubs(config, places);
+  if (!doubts) return as_mistake(doubts.error());
   const auto loaded = prepare(config, places);
   if (!loaded) return as_mistake(loaded.error());
   for (const auto& hub : config.hubs) {
@@ -229,14 +239,6 @@ Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config
   if (auto ok = check_ports(config); !ok) return of_node(places, ok.error());
   if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
   if (auto ok = check_stores(config, places); !ok) return ok.error();
-  auto doubts = loaded->types.doubts();
-  for (const auto& hub : config.hubs) {
-    const auto types = with_types_of_host(hub, loaded->types);
-    if (!types) return of_hub(hub, places, types.error());
-    for (auto& doubt : doubts_about_entities(*types, hub)) doubts.push_back(std::move(doubt));
-    for (const auto& doubt : doubts_about_subscriptions(*types, hub))
-      doubts.push_back(places.of(hub.hub_id, doubt) + doubt);
-  }
   return doubts;
 }
 

@@ -70,7 +70,6 @@ Result<void> check_hub(const HubConfig& config, const WorkerTypes& types, const 
                        const HookFunctions& hooks) {
   if (auto valid = config.validate(); !valid) return valid;
   if (!types.error().empty()) return {ErrorCode::invalid, types.error()};
-  if (const auto entities = declared_entities(types, config); !entities) return entities.error();
   if (auto good = check_subscription_receivers(types, config); !good) return good;
   if (auto made = hooks.make(config); !made) return made.error();
   auto catalog = builtin_strategies();
