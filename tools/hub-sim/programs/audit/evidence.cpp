@@ -79,7 +79,14 @@ Saved Evidence::released(const Action& action) const {
 bool Evidence::may_miss_subscription(const Action& send) const {
   if (!recorder.is_routed(send) || !recorder.has_unsubscribed_node()) return false;
   if (send.node != "client" && !recorder.lacks_subscriptions(send.node)) return false;
-  return send.origin != nullptr || has_node_fault() || !actions("leave").empty();
+  const auto misses_a_member = [&](const Action& join) {
+    const auto is_before = [&](const Action& leave) {
+      return leave.issued < join.issued + with_slack(std::chrono::seconds(1));
+    };
+    return join.issued < send.ended && (send.node == "client" || send.node == join.node) &&
+           any("leave", is_before);
+  };
+  return send.origin != nullptr || has_node_fault() || any("join", misses_a_member);
 }
 
 bool Evidence::selects(const Action& stop, int number) const {
