@@ -31,7 +31,7 @@ ActivationLimits::Cause cause_for_limits(const CallRequest& request) {
 
 Activations::Activations(Context& context, Registry& registry, RegistrySync& registry_sync,
                          const Membership& membership, Supervisor& supervisor, Quarantine& quarantine,
-                         const Quorum& quorum, const Placement& placement, Durables& durables,
+                         const Quorum& quorum, const Placement& placement, ChangeFeed& feed,
                          ActivationEvents& events)
     : ctx_(context),
       registry_(registry),
@@ -41,7 +41,7 @@ Activations::Activations(Context& context, Registry& registry, RegistrySync& reg
       quarantine_(quarantine),
       quorum_(quorum),
       placement_(placement),
-      durables_(durables),
+      feed_(feed),
       events_(events),
       leases_(context, membership) {
   for (const auto& [name, options] : ctx_.identity.entities)
@@ -50,7 +50,7 @@ Activations::Activations(Context& context, Registry& registry, RegistrySync& reg
                                          .executor = options.executor,
                                          .passivate_after = in_range(options.idle),
                                          .quiet = true,
-                                         .durable = options.durable && durables_.on(),
+                                         .durable = options.durable && feed_.has_store(),
                                          .entity = true,
                                          .hosted = options.hosted}),
                     options.reentrant};
@@ -95,7 +95,7 @@ EntityHop Activations::route(const std::string& id, std::uint32_t hops,
 
 /// Only the store keeps two durable activations apart. Others need what a takeover needs.
 bool Activations::may_activate(const Type& type) const {
-  if (!placement_.facts().active() || !membership_.joined() || !durables_.knows_all()) return false;
+  if (!placement_.facts().active() || !membership_.joined() || !feed_.knows_all()) return false;
   return type.spec.kind->durable ? leases_.lease() != 0 && !quorum_.must_wait() : placement_.settled();
 }
 
@@ -104,7 +104,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   PH_CHECK(find(id) == nullptr);
   const auto& type = types_.find(entity_type_in(id))->second;
   if (auto good = check_stored_name("the id of an entity", id); !good) return good;
-  if (type.spec.kind->durable && durables_.format() == 1)
+  if (type.spec.kind->durable && feed_.format() == 1)
     return {ErrorCode::refused, "entity '" + id + "' is durable, and " + store::kNeedsFormat2};
   const auto backoff = backoffs_.find(id);
   const bool backs_off = backoff != backoffs_.end() && ctx_.now < backoff->second.until;
@@ -252,7 +252,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
     ++ctx_.stats.worker_crashes;
     ctx_.note(LogPart::children, LogLevel::warn, "crashed (" + down.why + ")", id);
   } else if (is_displaced && down.outcome == store::Outcome::conflict) {
-    if (!down.undone) durables_.note_conflict(id);
+    if (!down.undone) feed_.concerns().note_conflict(id);
   } else if (is_displaced && !was_up && down.outcome != store::Outcome::overloaded) {
     back_off(id, {});
   }
@@ -291,7 +291,7 @@ void Activations::on(const store::KeepLease& asked, const store::KeepLease::Answ
 
 void Activations::on(const store::ReadRevision& read, const store::ReadRevision::Answer& answer) {
   if (answer.outcome == store::Outcome::done && answer.revision < read.confirmed)
-    durables_.note_conflict(read.id);
+    feed_.concerns().note_conflict(read.id);
 }
 
 void Activations::end_durable_ones() {

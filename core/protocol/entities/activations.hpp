@@ -12,7 +12,7 @@
 
 #include "core/base/containers.hpp"
 #include "core/protocol/children/quarantine.hpp"
-#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/durable/change_feed.hpp"
 #include "core/protocol/entities/activation_limits.hpp"
 #include "core/protocol/entities/confirmed_revisions.hpp"
 #include "core/protocol/entities/lease_keeper.hpp"
@@ -33,7 +33,7 @@ class Activations {
  public:
   Activations(Context& context, Registry& registry, RegistrySync& registry_sync, const Membership& membership,
               Supervisor& supervisor, Quarantine& quarantine, const Quorum& quorum,
-              const Placement& placement, Durables& durables, ActivationEvents& events);
+              const Placement& placement, ChangeFeed& feed, ActivationEvents& events);
 
   EntityKind kind_of(std::string_view id) const { return placement_.facts().partitions().kind_of(id); }
   /// Null: it has no activation here.
@@ -104,7 +104,7 @@ class Activations {
   Quarantine& quarantine_;
   const Quorum& quorum_;
   const Placement& placement_;
-  Durables& durables_;
+  ChangeFeed& feed_;
   ActivationEvents& events_;
   LeaseKeeper leases_;
   ActivationLimits limits_{ctx_};

@@ -21,7 +21,7 @@ void ChildWiring::on_stopped_in_quarantine(Child& child) {
   const std::string id = child.spec->spec.id;
   if (hub_.registry.all_of(id).size() == 1) {  // else the section and the family belong to another child
     hub_.statics.on_stopped(id);
-    hub_.durables.stopped().add(id, hub_.ctx.now);
+    hub_.requests.recent_stops().add(id, hub_.ctx.now);
   }
   hub_.registry_sync.remove_spec(child.uid, Removal::stopped);
 }
@@ -32,12 +32,12 @@ void ChildWiring::on_child_changed(Child& child) {
   if (auto* local = child.spec ? nullptr : hub_.supervisor.find(child.uid);
       local != nullptr && (hub_.supervisor.is_prepared(child.uid) ||
                            (local->unseen && local->state == LocalState::starting && !local->is_entity()))) {
-    hub_.durables.erases_first(*local);  // so that the store refuses what on_stop sends
+    hub_.durables.erasures().erases_first(*local);  // so that the store refuses what on_stop sends
     hub_.supervisor.stop(child.uid, StopReason::user);
   }
   hub_.registry_sync.saver().on_child_changed(child);
   hub_.quarantine.on_child_changed(child);
-  hub_.durables.on_child_changed(child);
+  hub_.durables.edits().on_child_changed(child);
   hub_.placement.enqueue(child);
   if (hub_.requests.waits_for(child)) hub_.requests.on_child_changed(child);
   hub_.calls.on_child_changed(child);
@@ -143,8 +143,8 @@ void ChildWiring::on_finished(const LocalChild& child) {
   auto* known = hub_.registry.find(child.uid);
   if (known == nullptr || !known->spec) return;
   const std::string id = known->spec->spec.id;
-  hub_.durables.stopped().add(id, hub_.ctx.now);
-  hub_.durables.stopped().add_child(child.uid, hub_.ctx.now);
+  hub_.requests.recent_stops().add(id, hub_.ctx.now);
+  hub_.requests.recent_stops().add_child(child.uid, hub_.ctx.now);
   if (!hub_.requests.has_family(id)) return remove_child(*known, Removal::finished);
   hub_.supervisor.await_removal(*hub_.supervisor.find(child.uid));
   hub_.requests.end_family(id);

@@ -21,7 +21,7 @@ class ChildWiring final : public ChildEvents {
   void on_child_going(const Child& child) override {
     hub_.placement.on_child_going(child);
     hub_.requests.on_child_going(child);
-    hub_.durables.on_going(child);
+    hub_.durables.erasures().on_going(child);
     hub_.registry_sync.saver().on_child_going(child);
     if (child.is_entity()) hub_.calls.look_again(child.spec->spec.id);
   }
@@ -30,7 +30,9 @@ class ChildWiring final : public ChildEvents {
     hub_.quarantine.on_spec_added(child);
     hub_.placement.on_spec_added(child);
   }
-  void on_removing(const Child& child, Removal cause) override { hub_.durables.on_removing(child, cause); }
+  void on_removing(const Child& child, Removal cause) override {
+    hub_.durables.erasures().on_removing(child, cause);
+  }
   void on_acknowledged(NodeId, std::uint64_t) override { hub_.requests.on_acknowledged(); }
   void on_static(const StaticValue& value) override { hub_.statics.merge(value); }
   std::vector<StaticValue> statics_after(const std::string& id, std::size_t most) override {
@@ -103,7 +105,7 @@ class ChildWiring final : public ChildEvents {
   }
   bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
   bool delays_stop(LocalChild& child) override {
-    return hub_.durables.erases_first(child) || hub_.requests.holds_back(child.spec->spec.id);
+    return hub_.durables.erasures().erases_first(child) || hub_.requests.holds_back(child.spec->spec.id);
   }
   bool stops_dependents_of(const std::string& parent) const override {
     return hub_.requests.stops_dependents_of(parent);
@@ -132,7 +134,7 @@ class ChildWiring final : public ChildEvents {
   void on_store_rewound() override { hub_.activations.on_store_rewound(); }
   void on_store_counted(const store::Totals& totals) override {
     hub_.activations.on_store_counted();
-    hub_.store_poll.on_counted(totals, hub_.durables.format());
+    hub_.store_poll.on_counted(totals, hub_.durables.feed().format());
   }
 
  private:

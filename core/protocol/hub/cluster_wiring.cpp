@@ -37,7 +37,7 @@ void ClusterWiring::on_member_up(NodeId node) {
   hub_.quorum.on_member_up(node);
   hub_.topics.gaps().on_member_up(node);
   hub_.activations.leases().on_member_up(node);
-  if (hub_.durables.on()) hub_.ctx.emit(effect::MemberOffers{node, record.types});
+  if (hub_.durables.feed().has_store()) hub_.ctx.emit(effect::MemberOffers{node, record.types});
   hub_.own.settlement.note_change();
   hub_.statics.look_again();
   hub_.own.redistribution.note_cause(node, true);
@@ -50,7 +50,7 @@ void ClusterWiring::on_member_gone(NodeId node, bool left) {
   hub_.own.settlement.note_change();
   hub_.statics.look_again();
   hub_.own.redistribution.note_cause(node, false);
-  if (hub_.durables.on()) hub_.ctx.emit(effect::MemberOffers{node});
+  if (hub_.durables.feed().has_store()) hub_.ctx.emit(effect::MemberOffers{node});
   hub_.own.last_words.on_member_gone(node);
   hub_.registry_sync.on_member_gone(node);
   hub_.handover.on_member_gone(node);

@@ -26,8 +26,12 @@ using store::IsOneOf;
 /// Gives an answer of the store to the part that has asked for it.
 template <class R>
 void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
-  if constexpr (IsOneOf<R, store::Look, store::Claim, store::Erase, store::Edit, store::Renew>) {
+  if constexpr (IsOneOf<R, store::Look, store::Claim, store::Renew>) {
     hub.durables.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Erase>) {
+    hub.durables.erasures().on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Edit>) {
+    hub.durables.edits().on(request, answer);
   } else if constexpr (IsOneOf<R, store::KeepLease, store::ReadRevision>) {
     hub.activations.on(request, answer);
   } else if constexpr (IsOneOf<R, store::FindReceivers, store::FindDue, store::MarkStrays, store::DeliverDue,
@@ -50,7 +54,8 @@ void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
   } else if constexpr (IsOneOf<R, store::Send>) {
     hub.calls.on_stored(request, answer);
     if (answer.outcome != store::Outcome::done) return;
-    if (request.message->delay == 0 || hub.durables.format() < 3) hub.calls.ring(request.message->receiver);
+    if (request.message->delay == 0 || hub.durables.feed().format() < 3)
+      hub.calls.ring(request.message->receiver);
     hub.store_poll.delayed().on_stored(*request.message);
   } else {
     PH_CHECK((IsOneOf<R, store::KeepTombstone>));  // only workers and tools make the other requests
@@ -154,7 +159,7 @@ void Dispatcher::on(event::AdminAnswered& e) {
 void Dispatcher::on(NodeId from, SpecDelta& m) {
   for (auto& mark : m.crashes) hub_.quarantine.merge(std::move(mark), from);
   hub_.registry_sync.on(from, m);
-  hub_.durables.store_edits_of(from, m);
+  hub_.durables.edits().store_edits_of(from, m);
   hub_.quarantine.apply();
 }
 
@@ -164,8 +169,8 @@ void Dispatcher::on(NodeId from, StartFailed& m) {
   const bool is_awaited = hub_.requests.on_start_failed(m.uid, m.why);
   const auto* child = hub_.registry.find(m.uid);
   if (child == nullptr || !child->spec) return;
-  if (from == m.uid.origin) return hub_.durables.withdraw(*child);
-  if (is_awaited && !hub_.durables.on()) hub_.links.send(from, Lane::control, m);
+  if (from == m.uid.origin) return hub_.durables.erasures().withdraw(*child);
+  if (is_awaited && !hub_.durables.feed().has_store()) hub_.links.send(from, Lane::control, m);
   if (is_awaited || child->value->failed) return;
   const auto goes_on = [](const Entry& e) { return e.listed() && e.state != InstanceState::failed; };
   if (std::ranges::none_of(child->entries(), goes_on))

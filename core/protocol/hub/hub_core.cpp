@@ -25,7 +25,7 @@ void tick(Parts& hub) {
   hub.store_poll.delayed().tick();
   hub.supervisor.tick();
   hub.requests.tick();
-  hub.restarts.expire(hub.durables.silence());
+  hub.restarts.expire(hub.durables.feed().silence());
   hub.calls.tick();
   hub.topics.tick();
   hub.handover.tick();
@@ -57,7 +57,7 @@ void restore_registry(Parts& hub) {
     hub.registry_sync.restore(content, [&hub] { hub.statics.on_restored(); });
     hub.statics.restore(content);
     if (!content.changes.added.empty()) hub.membership.await_former_members();
-    if (content.lacks_store && !hub.durables.on()) hub.families.await_missing_parents();
+    if (content.lacks_store && !hub.durables.feed().has_store()) hub.families.await_missing_parents();
     hub.ctx.log(LogPart::children, LogLevel::info,
                 "restored " + children_text(content.changes.added.size()) + " from registry_file " +
                     hub.ctx.config.registry_file);

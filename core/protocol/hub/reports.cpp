@@ -58,7 +58,8 @@ std::vector<PeerInfo> report_peers(Parts& hub) {
 }
 
 EntityReport report_entities(Parts& hub) {
-  EntityReport out{hub.activations.count(), hub.durables.format(), hub.store_poll.totals(), {hub.ctx.self()}};
+  EntityReport out{
+      hub.activations.count(), hub.durables.feed().format(), hub.store_poll.totals(), {hub.ctx.self()}};
   for (const auto peer : hub.membership.up_peers()) {
     const auto& types = hub.membership.members().at(peer).record.types;
     if (offers_store(types))
@@ -144,7 +145,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   out->table_digest = hub.registry_sync.own_digest();
   out->agreed = hub.membership.agreed();
   out->settled = hub.own.settlement.settled();
-  out->loading = !hub.statics.is_through() || !hub.durables.knows_all();
+  out->loading = !hub.statics.is_through() || !hub.durables.feed().knows_all();
   out->counted = hub.quorum.counted();
   out->votes = hub.quorum.votes();
   hub.own.maintenance.list(*out);
@@ -156,7 +157,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.option_change.list(out->concerns);
   hub.quorum.list(out->concerns);
   out->crashes = hub.quarantine.active();
-  hub.durables.list(out->concerns);
+  hub.durables.feed().list(out->concerns);
   hub.activations.list(out->concerns);
   hub.store_poll.list(out->concerns);
   hub.topics.gaps().list(out->concerns);

@@ -31,14 +31,14 @@ constexpr std::uint32_t kMaxHops = 8;
 }  // namespace
 
 CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
-                       Supervisor& supervisor, const Placement& placement, Durables& durables,
+                       Supervisor& supervisor, const Placement& placement, ChangeFeed& feed,
                        Activations& activations)
     : ctx_(context),
       registry_(registry),
       links_(links),
       membership_(membership),
       supervisor_(supervisor),
-      durables_(durables),
+      feed_(feed),
       activations_(activations),
       recipients_(context, membership),
       ready_(context),
@@ -46,7 +46,7 @@ CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membe
       calls_(context, registry, links, placement.facts().partitions()),
       ends_(context, links, membership, calls_, drains_),
       held_(context, registry, membership, placement, ends_, ready_),
-      queries_(context, membership, placement.facts().partitions(), durables) {}
+      queries_(context, membership, placement.facts().partitions(), feed) {}
 
 void CallRouter::on(event::SendMessage&& call) {
   CallRequest request{call.take(), ctx_.self(), 0, std::move(call.id), call.timeout};
@@ -69,7 +69,7 @@ bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
   if (request.to && !retry) return false;
   if (request.key) return true;
   const auto* child = registry_.winner(request.id);
-  if (child == nullptr) return durables_.on() || !membership_.joined() || calls_.is_durable(request.id);
+  if (child == nullptr) return feed_.has_store() || !membership_.joined() || calls_.is_durable(request.id);
   return child->durable() || request.kind() == MessageKind::send;
 }
 
@@ -125,7 +125,7 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
   if (child == nullptr) {
     if (has_cut_join_short(membership_))
       return ends_.fail(request, ErrorCode::stopped, "this node leaves before it has joined"), true;
-    if (!membership_.joined() || durables_.look_for(request.id)) return false;
+    if (!membership_.joined() || feed_.look_for(request.id)) return false;
     ends_.fail(request, ErrorCode::no_such_child, unknown_id(request.id));
     return true;
   }
@@ -190,7 +190,7 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
   if (origin == ctx_.self()) request.origin = {};  // the receiver knows who sends
   if ((request.caller || request.trace) && !identifies_callers(to)) drop_extension(request);
   // An older node without a store has no use for a number, and may be too old to decode it.
-  if (request.number && !durables_.on() && !identifies_callers(to) && durables_.lacks_store(to))
+  if (request.number && !feed_.has_store() && !identifies_callers(to) && feed_.lacks_store(to))
     request.number = nullptr;
   const bool sent = links_.give(to, request, Sending::in_flow(hash64(request.id)));
   request.origin = origin;
@@ -214,7 +214,7 @@ void CallRouter::on_session_end(NodeId peer) {
 }
 
 void CallRouter::tick() {
-  calls_.expire(durables_.silence());
+  calls_.expire(feed_.silence());
   calls_.send_again([this](CallRequest&& request, Time until) { route(std::move(request), until); });
   ends_.tick();
   drains_.tick();
@@ -392,7 +392,7 @@ constexpr Duration kWayBack = std::chrono::milliseconds(50);
 void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
   auto until = ctx_.now + std::min(request.timeout, kLongestCall);
   // Only this node knows that a call waits for the store. It must say so before the client gives up.
-  if (durables_.on() && calls_.may_be_durable(request.id))
+  if (feed_.has_store() && calls_.may_be_durable(request.id))
     until -= std::clamp(request.timeout / 20, Duration::zero(), kWayBack);
   if (request.flush && request.origin) drains_.inherit(request.id, request.origin);
   request.origin = ctx_.self();

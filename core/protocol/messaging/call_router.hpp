@@ -15,7 +15,7 @@
 #include "core/api/sending.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
-#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/durable/change_feed.hpp"
 #include "core/protocol/entities/activations.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
@@ -48,8 +48,7 @@ using ReplayOutcome = std::variant<Result<Bytes>, NodeId>;
 class CallRouter {
  public:
   CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
-             Supervisor& supervisor, const Placement& placement, Durables& durables,
-             Activations& activations);
+             Supervisor& supervisor, const Placement& placement, ChangeFeed& feed, Activations& activations);
 
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
@@ -144,7 +143,7 @@ class CallRouter {
   Links& links_;
   Membership& membership_;
   Supervisor& supervisor_;
-  Durables& durables_;
+  ChangeFeed& feed_;
   Activations& activations_;
   Recipients recipients_;
   ReadyChildren ready_;

@@ -51,7 +51,7 @@ Result<void> CallRouter::check_key(const CallRequest& request) {
   const auto* child = registry_.winner(request.id);
   if (child != nullptr ? !child->durable() : activations_.kind_of(request.id) == EntityKind::in_memory)
     return key_unsupported("'" + request.id + "' is not durable");
-  if (const auto format = durables_.format(); format == 1 || format == 2)
+  if (const auto format = feed_.format(); format == 1 || format == 2)
     return key_unsupported(store::kNeedsFormat3);
   return check_idempotency_key(request.key->key);
 }

@@ -5,8 +5,8 @@
 namespace processhub::protocol {
 
 EntityExpiry::EntityExpiry(Context& context, const Membership& membership, const PartitionOwners& partitions,
-                           const Durables& durables)
-    : ctx_(context), membership_(membership), partitions_(partitions), durables_(durables) {
+                           const ChangeFeed& feed)
+    : ctx_(context), membership_(membership), partitions_(partitions), feed_(feed) {
   for (const auto& [type, options] : ctx_.identity.entities)
     if (options.expire_after) passes_[type].age = *options.expire_after;
 }
@@ -26,7 +26,7 @@ NodeId EntityExpiry::member_that_differs(const std::string& type, const Pass& pa
 
 /// A node that has just started may not have met the members, whose values it must compare first.
 bool EntityExpiry::knows_all_users_of_store() const {
-  return std::ranges::all_of(durables_.alive(), [this](NodeId node) {
+  return std::ranges::all_of(feed_.alive(), [this](NodeId node) {
     return !node || node == ctx_.self() || membership_.has_left(node) || membership_.members().contains(node);
   });
 }

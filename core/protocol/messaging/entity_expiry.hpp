@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/protocol/context.hpp"
-#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/durable/change_feed.hpp"
 #include "core/protocol/placement/owners/partition_owners.hpp"
 #include "core/protocol/report.hpp"
 
@@ -16,7 +16,7 @@ namespace processhub::protocol {
 class EntityExpiry {
  public:
   EntityExpiry(Context& context, const Membership& membership, const PartitionOwners& partitions,
-               const Durables& durables);
+               const ChangeFeed& feed);
 
   /// About once a second.
   void on_polled(std::uint32_t format);
@@ -38,7 +38,7 @@ class EntityExpiry {
   Context& ctx_;
   const Membership& membership_;
   const PartitionOwners& partitions_;
-  const Durables& durables_;
+  const ChangeFeed& feed_;
   std::map<std::string, Pass> passes_{};  ///< by type
   bool lacks_format_ = false;
 };

@@ -22,12 +22,12 @@ Result<NodeId> Queries::node_for(const FindRequest& request) const {
   const bool lists = lists_entities(request);
   const auto offer =
       lists ? hash64(kKeysAndViewsOffer) : trait_offer(hash64(request.type), TypeTrait::has_view);
-  if (durables_.on() && offers(ctx_.identity.types, offer)) return ctx_.self();
+  if (feed_.has_store() && offers(ctx_.identity.types, offer)) return ctx_.self();
   if (const auto member = partitions_.member_with(offer)) return member;
   const auto type = "the type '" + shortened(request.type) + "'";
   if (lists || is_declared(request.type, TypeTrait::has_view) || !membership_.joined())
     return {ErrorCode::stopped, "find: no node with a store and " + type + " is up"};
-  if (!durables_.on() && !partitions_.member_with(hash64(kStoreOffer)))
+  if (!feed_.has_store() && !partitions_.member_with(hash64(kStoreOffer)))
     return {ErrorCode::refused, "find needs a store, and no node has one (option store)"};
   const bool exists = std::ranges::binary_search(*partitions_.types().offers, hash64(request.type));
   return {ErrorCode::invalid, exists ? "find: " + type + " has no view" : "find: no node has " + type};

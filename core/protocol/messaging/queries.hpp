@@ -7,7 +7,7 @@
 
 #include "core/api/views.hpp"
 #include "core/protocol/context.hpp"
-#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/durable/change_feed.hpp"
 #include "core/protocol/placement/owners/partition_owners.hpp"
 
 namespace processhub::protocol {
@@ -17,8 +17,8 @@ class Queries {
   using Then = std::function<void(Result<Bytes>)>;
 
   Queries(Context& context, const Membership& membership, const PartitionOwners& partitions,
-          const Durables& durables)
-      : ctx_(context), membership_(membership), partitions_(partitions), durables_(durables) {}
+          const ChangeFeed& feed)
+      : ctx_(context), membership_(membership), partitions_(partitions), feed_(feed) {}
 
   /// A node that can run it; this one, if it can.
   Result<NodeId> node_for(const FindRequest& request) const;
@@ -39,7 +39,7 @@ class Queries {
   Context& ctx_;
   const Membership& membership_;
   const PartitionOwners& partitions_;
-  const Durables& durables_;
+  const ChangeFeed& feed_;
   std::map<std::uint64_t, Open> open_{};
   std::uint64_t last_ = 0;
 };

@@ -50,7 +50,7 @@ void StorePoll::on_counted(const store::Totals& totals, std::uint32_t format) {
 }
 
 void StorePoll::on_purged(const store::Purge::Answer& answer) {
-  const auto writers = static_cast<std::uint32_t>(std::max<std::size_t>(durables_.alive().size(), 1));
+  const auto writers = static_cast<std::uint32_t>(std::max<std::size_t>(feed_.alive().size(), 1));
   if (answer.more) return ctx_.emit(effect::AskStore{store::Purge{.writers = writers}});
   next_purge_ = ctx_.now + kPurgeEvery;
 }
@@ -154,7 +154,7 @@ void StorePoll::on(const store::FindDue&, const store::FindDue::Answer& answer) 
   for (const auto& id : answer.ids) {
     if (registry_.winner(id) != nullptr) continue;
     const auto type = ctx_.identity.workflow_keeps.find(entity_type_in(id));
-    if (type == ctx_.identity.workflow_keeps.end() || durables_.format() < 3)
+    if (type == ctx_.identity.workflow_keeps.end() || feed_.format() < 3)
       calls_.ring(id);
     else
       by_keep[type->second].push_back(id);

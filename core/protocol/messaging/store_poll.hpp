@@ -22,14 +22,14 @@ namespace processhub::protocol {
 class StorePoll {
  public:
   StorePoll(Context& context, Registry& registry, const Membership& membership, const Placement& placement,
-            const Durables& durables, const Activations& activations, CallRouter& calls)
+            const ChangeFeed& feed, const Activations& activations, CallRouter& calls)
       : ctx_(context),
         registry_(registry),
         placement_(placement),
-        durables_(durables),
+        feed_(feed),
         activations_(activations),
         calls_(calls),
-        expiry_(context, membership, placement.facts().partitions(), durables),
+        expiry_(context, membership, placement.facts().partitions(), feed),
         views_(context, membership, placement.facts().partitions(), calls.queries()),
         blocked_(context, placement.facts().partitions(), calls.queries()) {}
 
@@ -83,7 +83,7 @@ class StorePoll {
   Context& ctx_;
   Registry& registry_;
   const Placement& placement_;
-  const Durables& durables_;
+  const ChangeFeed& feed_;
   const Activations& activations_;
   CallRouter& calls_;
   std::optional<store::Totals> totals_{};

@@ -19,7 +19,7 @@ void Families::on_crashed(const std::string& parent, bool was_up, bool is_silent
 /// A child whose start has crossed the stop of its parent does not belong to the next parent with that id.
 void Families::end_if_parent_stopped(Slot slot) {
   auto* child = registry_.at(slot);
-  if (child != nullptr && child->spec && durables_.stopped().contains_parent_of(*child->spec) &&
+  if (child != nullptr && child->spec && requests_.recent_stops().contains_parent_of(*child->spec) &&
       child->uid.origin.name() != kImportOrigin)
     requests_.end_with_parent(*child, false);
 }
@@ -37,7 +37,7 @@ void Families::await_missing_parents() {
 /// News of the two may come in any order, and be repaired late.
 void Families::on_inserted(const std::vector<std::string>& ids) {
   for (const auto& id : ids) {
-    durables_.stopped().remove(id);
+    requests_.recent_stops().remove(id);
     awaited_.erase(id);
   }
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
@@ -64,12 +64,12 @@ void Families::on_removed(const std::vector<std::string>& ids) {
 /// the store.
 bool Families::is_ours(const Child& child) const {
   return child.owners().empty() || child.owners()[0] == ctx_.self() ||
-         (durables_.on() && durables_.lacks_store(child.owners()[0]));
+         (feed_.has_store() && feed_.lacks_store(child.owners()[0]));
 }
 
 /// False: all that are left live on.
 bool Families::end_orphans(const std::string& parent) {
-  const bool was_stopped = durables_.stopped().contains(parent);  // only this node knows that
+  const bool was_stopped = requests_.recent_stops().contains(parent);  // only this node knows that
   bool some = false;
   bool spared = false;
   for (const auto slot : registry_.children_of(parent)) {
@@ -96,7 +96,7 @@ void Families::tick(bool knows_all) {
     auto& [parent, due] = *it;
     bool over = registry_.winner(parent) != nullptr || !registry_.parents().contains(parent);
     if (!over && ctx_.now >= due) {
-      if (knows_all && !durables_.look_for(parent)) over = !end_orphans(parent);
+      if (knows_all && !feed_.look_for(parent)) over = !end_orphans(parent);
       due = ctx_.now + kAgain;  // for those whose owner it was, who may be gone by now
     }
     if (!over) look_due_ = std::min(look_due_, due);

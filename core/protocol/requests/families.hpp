@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/protocol/context.hpp"
-#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/durable/change_feed.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/requests/requests.hpp"
 
@@ -18,8 +18,8 @@ namespace processhub::protocol {
 
 class Families {
  public:
-  Families(Context& context, Registry& registry, Requests& requests, Durables& durables)
-      : ctx_(context), registry_(registry), requests_(requests), durables_(durables) {}
+  Families(Context& context, Registry& registry, Requests& requests, ChangeFeed& feed)
+      : ctx_(context), registry_(registry), requests_(requests), feed_(feed) {}
 
   /// The parent's active worker has thrown, or its node is lost. Durable children are erased only if it is
   /// certain that the parent was running then. `is_silent`: its node may only be unreachable, which erases no
@@ -45,7 +45,7 @@ class Families {
   Context& ctx_;
   Registry& registry_;
   Requests& requests_;
-  Durables& durables_;
+  ChangeFeed& feed_;
   std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
   std::set<std::string> awaited_{};
   Time look_due_{kNever};

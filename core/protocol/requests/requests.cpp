@@ -245,7 +245,7 @@ bool Requests::on_start_failed(const Uid& uid, const std::string& why) {
   if (it->second.items[item].done) return false;
   if (child->durable()) {
     it->second.start.failures.emplace(item, why);
-    durables_.withdraw(*child);
+    durables_.erasures().withdraw(*child);
     return true;
   }
   detach(id, it->second.items[item]);
@@ -311,8 +311,8 @@ void Requests::change_value(Token token, const std::string& child_id,
         token, Error{ErrorCode::no_such_child, "no child '" + shortened(child_id) + "'"}});
   }
   registry_sync_.set_value(child->uid, edit(*child->value));
-  durables_.on_edited(*child);
-  auto id = open_.add(Kind::change, token, ctx_.now + Durables::kChangeTimeout);
+  durables_.edits().on_edited(*child);
+  auto id = open_.add(Kind::change, token, ctx_.now + kChangeTimeout);
   open_.all[id].begun = true;
   open_.all[id].changed = child->uid;
   open_.touched.push_back(id);

@@ -77,6 +77,7 @@ class Requests {
     return registry_.parents().contains(id) || stops_.has_stopping_children(id);
   }
   bool holds_back(const std::string& parent) { return stops_.holds_back(parent); }
+  RecentStops& recent_stops() { return stops_.recent(); }
   bool idle() const { return open_.all.empty(); }
 
  private:

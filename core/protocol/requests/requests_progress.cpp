@@ -56,10 +56,10 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
   const auto runs = [this](const Entry& e) {
     return e.state == InstanceState::running && membership_.is_up(e.node);
   };
-  if (child.spec && durables_.is_withdrawing(child.uid)) return;
+  if (child.spec && durables_.erasures().is_withdrawing(child.uid)) return;
   if (const auto failure = op.start.failures.find(item); failure != op.start.failures.end()) {
     if (!child.spec || child.value->failed) return op.item_done(item, start_failure(failure->second));
-    if (!durables_.on() && child.value->version == 0) return;  // another node is withdrawing it
+    if (!durables_.feed().has_store() && child.value->version == 0) return;  // another node is withdrawing it
   }
   if (!child.spec) return on_starting_removed(op, item);
   if (followed ? child.value->failed : child.value->quarantined())
@@ -79,7 +79,7 @@ void Requests::on_starting_removed(Op& op, std::size_t item) {
   const auto& id = op.id_of(item);
   const bool has_rival = registry_.winner(id) != nullptr;
   // The store can refuse a durable child for a rival that this node does not know yet.
-  if (!has_rival && !op.items[item].followed && durables_.look_for(id)) {
+  if (!has_rival && !op.items[item].followed && durables_.feed().look_for(id)) {
     op.start.awaits_store = true;
   } else if (op.start.options.ensure) {
     op.start.again.push_back(item);
@@ -141,7 +141,7 @@ std::uint64_t Requests::confirmed() const {
 
 /// Of a change of a durable child the store has one, too.
 bool Requests::copies_confirmed(const Op& op) const {
-  return confirmed() >= op.publication && !durables_.is_editing(op.changed);
+  return confirmed() >= op.publication && !durables_.edits().is_editing(op.changed);
 }
 
 /// A member that has missed a start would answer a call with `no_such_child`. One that has missed a stop
@@ -163,14 +163,14 @@ bool Requests::awaits_members(const Op& op) const {
 /// nothing to start. The others stay, and so does a durable one: it may have answered somebody.
 bool Requests::time_out(Op& op, std::size_t& budget) {
   const auto upto = confirmed();
-  const auto silence = durables_.silence();
+  const auto silence = durables_.feed().silence();
   const auto is_durable = [&](std::size_t item) {
     const auto* child = registry_.find(op.items[item].uid);
     return child != nullptr && child->durable();
   };
   const auto why = [&](std::size_t item) {
     const auto& uid = op.items[item].uid;
-    const bool erased = op.kind == Kind::stop && (!uid || durables_.is_erasing(uid));
+    const bool erased = op.kind == Kind::stop && (!uid || durables_.erasures().is_erasing(uid));
     return !silence.empty() && (erased || is_durable(item)) ? ", " + silence : std::string();
   };
   const auto error = [&](std::size_t item, bool done) {
@@ -271,7 +271,7 @@ void Requests::finish(std::uint32_t id, Op& op) {
   }
   if (op.kind == Kind::change) {
     const bool good = copies_confirmed(op);
-    const std::string who = durables_.is_editing(op.changed) ? "the store has not" : "too few nodes";
+    const std::string who = durables_.edits().is_editing(op.changed) ? "the store has not" : "too few nodes";
     const Error late{ErrorCode::timeout, who + " confirmed the change in time"};
     ctx_.emit(effect::CompleteVoid{op.token, good ? Result<void>{} : Result<void>{late}});
   }

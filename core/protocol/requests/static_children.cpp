@@ -266,7 +266,8 @@ void StaticChildren::tell_changes(FileChanges found) {
 bool StaticChildren::renew(std::size_t index) {
   const auto& spec = ctx_.config.static_children[index];
   const auto* child = registry_.winner(spec.id);
-  if (child == nullptr || !child->durable() || !durables_.on() || is_of_another_kind(spec)) return false;
+  if (child == nullptr || !child->durable() || !durables_.feed().has_store() || is_of_another_kind(spec))
+    return false;
   auto now = child->spec->spec.whole();
   auto wanted = spec;
   if (wanted.metadata.empty()) wanted.metadata = now.metadata;  // what was set since is kept
@@ -361,7 +362,7 @@ void StaticChildren::merge_tombstones() {
 }
 
 void StaticChildren::begin() {
-  if (durables_.knows_all()) merge_tombstones();  // until then, a later row of the same id may follow
+  if (durables_.feed().knows_all()) merge_tombstones();  // until then, a later row of the same id may follow
   changed_ = false;
   look_ = Look{};
 }
@@ -392,7 +393,7 @@ void StaticChildren::start_if_missing(std::size_t index) {
   const auto known = values_.find(spec.id);
   const bool same = known != values_.end() && known->second.spec_hash == hash;
   const bool stopped = same && (known->second.stopped || erased_elsewhere_.contains(spec.id));
-  if (stopped || (spec.durable && durables_.look_for(spec.id))) return;
+  if (stopped || (spec.durable && durables_.feed().look_for(spec.id))) return;
   if (spec.durable && stopped_before_.contains(spec.id)) return look_again();  // read during this pass
   if (requests_.create(ChildSpec(spec), 0) == nullptr) {
     if (unable_.insert(spec.id).second)

@@ -63,6 +63,7 @@ bool StopRequests::awaits_children(const Op& op, std::size_t item) {
 }
 
 void StopRequests::tick() {
+  recent_.expire(ctx_.now);
   if (ctx_.now < next_purge_) return;
   next_purge_ = ctx_.now + std::chrono::milliseconds(100);
   for (auto at = stopping_.begin(); at != stopping_.end();)
@@ -79,7 +80,7 @@ std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
     op.items.reserve(op.items.size() + registry_.live_count());
     op.stop.result.children.reserve(op.items.capacity());
   }
-  if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
+  if (!op.stop.spares_durable) recent_.add(child.spec->spec.id, ctx_.now);
   op.add_item(std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
   op.items[at].is_durable = child.durable();
@@ -189,15 +190,15 @@ void StopRequests::remove(Op& op, std::size_t item, Child& child) {
   if (child.highest_epoch() <= 1) std::ranges::for_each(child.spec->first, add_witness);
   if (op.token != 0) quarantine_.stop(child.spec->spec.id);
   if (op.stop.with_parent) return remove_with_parent(child, op.stop.spares_durable);
-  if (!op.stop.spares_durable) durables_.stopped().add_child(child.uid, ctx_.now);
+  if (!op.stop.spares_durable) recent_.add_child(child.uid, ctx_.now);
   placement_.remove(child, op.stop.cause);
 }
 
 void StopRequests::remove_with_parent(const Child& child, bool spares_durable) {
   ctx_.note(LogPart::children, LogLevel::info, "ended with its parent", child.spec->spec.id);
   if (!spares_durable) {
-    durables_.stopped().add(child.spec->spec.id, ctx_.now);
-    durables_.stopped().add_child(child.uid, ctx_.now);
+    recent_.add(child.spec->spec.id, ctx_.now);
+    recent_.add_child(child.uid, ctx_.now);
   }
   registry_sync_.remove_spec(Uid(child.uid), Removal::with_parent);
 }
@@ -265,7 +266,7 @@ void StopRequests::begin(std::uint32_t id, Op& op, std::size_t& budget) {
 void StopRequests::stop_missing(Op& op, std::size_t item) {
   const auto& id = op.id_of(item);
   if (registry_.winner(id) != nullptr) return op.item_done(item, id_is_taken(id));
-  if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
+  if (op.token != 0 && durables_.erasures().may_be_stored(id)) return op.stop.unsure.push_back(item);
   // This node has only its crash mark. Nodes across a network partition may still list the child.
   if (op.token != 0 && quarantine_.stop(id)) return op.item_done(item, std::nullopt);
   end_item(op, item);
@@ -273,8 +274,8 @@ void StopRequests::stop_missing(Op& op, std::size_t item) {
 
 void StopRequests::on_child_changed(Op& op, std::size_t item, const Child& child) {
   // A restarted parent waits for this stop, and must not wait for the store.
-  const bool erasing =
-      !op.stop.with_parent && durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
+  const bool erasing = !op.stop.with_parent && durables_.erasures().is_erasing(child.uid) &&
+                       !mutated(Mutation::answers_stops_early);
   if (child.spec || !stopped_everywhere(child) || erasing) return;
   // Only the stop that has removed the child knows its witnesses.
   const auto leader = op.items[item].followed ? open_.all.find(child.op) : open_.all.end();
@@ -287,7 +288,8 @@ void StopRequests::end_item(Op& op, std::size_t item) {
   const auto& stopped = op.items[item];
   const bool asks_store = op.token != 0 && op.stop.select == event::Select::ids &&
                           (stopped.is_durable || !stopped.uid) && !op.stop.family.above.contains(item);
-  if (asks_store && !durables_.has_polled_since(op.stop.began)) return op.stop.unpolled.push_back(item);
+  if (asks_store && !durables_.feed().has_polled_since(op.stop.began))
+    return op.stop.unpolled.push_back(item);
   const auto was_out_of_sight = [&](Slot slot) {
     const auto& other = *registry_.at(slot);
     return other.durable() && other.uid.origin != ctx_.self() && (other.heard_late || !stopped.has_run);
@@ -315,7 +317,7 @@ bool StopRequests::ends_wait(Op& op) {
     op.pass.rechecked = 0;
     return true;
   }
-  if (op.stop.unpolled.empty() || !durables_.has_polled_since(op.stop.began)) return false;
+  if (op.stop.unpolled.empty() || !durables_.feed().has_polled_since(op.stop.began)) return false;
   for (const auto item : std::exchange(op.stop.unpolled, {})) end_item(op, item);
   return true;
 }

@@ -14,6 +14,7 @@
 #include "core/protocol/durable/durables.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/requests/operation.hpp"
+#include "core/protocol/requests/recent_stops.hpp"
 
 namespace processhub::protocol {
 
@@ -36,6 +37,7 @@ class StopRequests {
         open_(open),
         stop_entity_(std::move(stop_entity)) {}
 
+  RecentStops& recent() { return recent_; }
   bool is_entity(std::string_view id) const;
   /// Selects the next slice of children.
   void begin(std::uint32_t id, Op& op, std::size_t& budget);
@@ -86,6 +88,7 @@ class StopRequests {
   Quarantine& quarantine_;
   OpenOperations& open_;
   const StopEntity stop_entity_;
+  RecentStops recent_{durables_.feed().has_store()};
   /// Removed children that may still run.
   struct Stopping {
     std::list<Uid> children{};

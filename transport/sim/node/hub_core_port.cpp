@@ -17,7 +17,7 @@ class HubCorePort : public CorePort {
   CoreView view() const override {
     const auto& membership = core_.parts().membership;
     CoreView view{membership.up_peers(), membership.agreed(), core_.parts().quorum.counted(),
-                  core_.parts().placement.moves(), core_.parts().durables.awaits_erasures()};
+                  core_.parts().placement.moves(), core_.parts().durables.erasures().any()};
     view.members.insert(std::lower_bound(view.members.begin(), view.members.end(), core_.self()),
                         core_.self());
     return view;

@@ -1,11 +1,25 @@
-// What a node reports about its store.
-#include <utility>
+#include "core/protocol/durable/store_concerns.hpp"
 
-#include "core/protocol/durable/durables.hpp"
+#include <algorithm>
+#include <utility>
 
 namespace processhub::protocol {
 
 namespace {
+
+/// A node that has ended counts as alive in the store for five seconds.
+constexpr Duration kStranger = std::chrono::seconds(8);
+constexpr Duration kSlow = std::chrono::seconds(1);
+
+std::vector<store::Finding> findings_of(const store::Look::Answer& poll) {
+  auto findings = poll.findings;
+  if (poll.risk != nullptr)
+    findings.push_back(
+        {"store_unsafe",
+         std::string("the store can lose changes that durable children have acknowledged: ") + poll.risk,
+         "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
+  return findings;
+}
 
 Concern concern_of(NodeId stranger, bool member) {
   if (member)
@@ -24,26 +38,27 @@ Concern concern_of(NodeId stranger, bool member) {
 
 }  // namespace
 
-void Durables::list(std::vector<Concern>& out) const {
-  if (is_silent())
-    out.push_back({"store_silent", true, silence() + ": durable children on this node cannot answer",
+void StoreConcerns::list(const std::string& silence, std::vector<Concern>& out) const {
+  if (!silence.empty())
+    out.push_back({"store_silent", true, silence + ": durable children on this node cannot answer",
                    "this node's log has the store's error; if there is none, check the store's disk, its "
                    "server, its locks and its synchronous standbys"});
-  else if (slowest_.took >= kSlow)
+  else if (slowest_ >= kSlow)
     out.push_back({"store_slow", false,
-                   "the store took " + seconds_text(slowest_.took) +
+                   "the store took " + seconds_text(slowest_) +
                        " to answer, and so does every call that changes a durable child",
                    "check the load on the store's disk or server"});
   if (!refused_.empty()) out.push_back(refusal());
-  if (ctx_.now < conflicts_.shown_until)
+  if (ctx_.now < conflicts_shown_until_)
     out.push_back(
         {"store_went_back", true,
-         "the store has lost saves or messages of " + children_text(conflicts_.count) + ", most recently '" +
-             conflicts_.last + "': they have restarted from their stored state",
+         "the store has lost saves or messages of " + children_text(conflicts_) + ", most recently '" +
+             last_conflict_ + "': they have restarted from their stored state",
          "after a restore or a failover to a standby that lagged, answered changes are lost: check them "
          "against your own records"});
   for (const auto& [code, text, advice] : findings_) out.push_back({code, false, text, advice});
-  const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
+  const auto stranger =
+      std::ranges::find_if(strangers_, [](const auto& one) { return one.second.is_logged; });
   if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
   if (!unreadable_.empty())
     out.push_back({"store_damaged", true,
@@ -53,14 +68,36 @@ void Durables::list(std::vector<Concern>& out) const {
                    "what is left"});
 }
 
-void Durables::note_conflict(const std::string& id) {
+void StoreConcerns::note_conflict(const std::string& id) {
   constexpr Duration kShown = std::chrono::minutes(10);
-  conflicts_ = {ctx_.now < conflicts_.shown_until ? conflicts_.count + 1 : 1, id, ctx_.now + kShown};
+  conflicts_ = ctx_.now < conflicts_shown_until_ ? conflicts_ + 1 : 1;
+  last_conflict_ = id;
+  conflicts_shown_until_ = ctx_.now + kShown;
   ctx_.note(LogPart::children, LogLevel::error,
             "restarts from the store, which has lost its last save or a message that it had handled", id);
 }
 
-Concern Durables::refusal() const {
+void StoreConcerns::note_unreadable(const Uid& uid, const std::string& id) {
+  unreadable_.emplace(uid, id);
+  ctx_.log(LogPart::children, LogLevel::error,
+           "the store has a child that this version cannot read: '" + id + "'");
+}
+
+void StoreConcerns::on_polled(const store::Look::Answer& answer, Duration took) {
+  constexpr Duration kSlowIsShown = std::chrono::seconds(5);
+  took = std::max(took, answer.slowest);
+  if (took >= kSlow || ctx_.now - slowest_at_ > kSlowIsShown) {
+    slowest_ = took;
+    slowest_at_ = ctx_.now;
+  }
+  note_refused(answer.refused);
+  for (const auto& finding : answer.findings)
+    if (std::ranges::count(findings_, finding.code, &store::Finding::code) == 0)
+      ctx_.log(LogPart::children, LogLevel::warn, finding.text);
+  findings_ = findings_of(answer);
+}
+
+Concern StoreConcerns::refusal() const {
   const auto& first = refused_.front();
   const auto* child = registry_.find(first.uid);
   const auto id = child != nullptr && child->spec ? std::string(child->spec->spec.id) : first.id;
@@ -72,7 +109,7 @@ Concern Durables::refusal() const {
           "or fix what the error names"};
 }
 
-void Durables::note_refused(const std::vector<store::Refused>& refused) {
+void StoreConcerns::note_refused(const std::vector<store::Refused>& refused) {
   const bool changed =
       refused.empty() != refused_.empty() || (!refused.empty() && refused[0].uid != refused_[0].uid);
   refused_ = refused;
@@ -82,21 +119,21 @@ void Durables::note_refused(const std::vector<store::Refused>& refused) {
   ctx_.log(LogPart::children, LogLevel::error, refusal().text);
 }
 
-void Durables::see_strangers() {
+void StoreConcerns::see_strangers(const std::vector<NodeId>& alive, bool has_quorum) {
   auto before = std::exchange(strangers_, {});
   const auto see = [&](NodeId node, bool member) {
     const auto known = before.find(node);
     const bool stays = known != before.end() && known->second.member == member;
     auto& stranger = strangers_[node] = stays ? known->second : Stranger{ctx_.now, member};
-    if (ctx_.now - stranger.since >= kStranger && !std::exchange(stranger.told, true))
+    if (ctx_.now - stranger.since >= kStranger && !std::exchange(stranger.is_logged, true))
       ctx_.log(LogPart::children, LogLevel::warn, concern_of(node, member).text);
   };
-  for (const auto node : alive_)
+  for (const auto node : alive)
     if (node && node != ctx_.self() && !membership_.is_up(node)) see(node, false);
-  if (!events_.runs_children()) return;  // without a quorum no member registers in the store
+  if (!has_quorum) return;  // without a quorum no member registers in the store
   for (const auto& [node, member] : membership_.members())
     if (member.liveness == Liveness::up && member.record.store == StoreReach::steady &&
-        !std::binary_search(alive_.begin(), alive_.end(), node))
+        !std::binary_search(alive.begin(), alive.end(), node))
       see(node, true);
 }
 
