@@ -54,7 +54,6 @@ struct LocalChild {
   bool may_defer_moves = false;  ///< its worker is asked before a planned move
   bool consented = false;        ///< to the move that begins; the worker is asked again when it freezes
   bool hosted = false;           ///< its present worker is
-  bool is_erased = false;        ///< it is removed, and this node has asked the store to erase it
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not

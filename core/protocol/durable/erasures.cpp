@@ -18,7 +18,7 @@ void Erasures::erase(store::Erase request) {
     spec = stored_spec(*record, section);
     edits_.write(uid, spec, ctx_.now);  // an erasure keeps the spec of an existing row
   }
-  unanswered_ids_.insert(local_hash(request.id));
+  table_.change(uid, request.id, [](Erasure& erasure) { ++erasure.unanswered; });
   ctx_.emit(effect::AskStore{std::move(request)});
 }
 
@@ -28,25 +28,30 @@ void Erasures::on_removing(const Child& child, Removal cause) {
   if (cause != Removal::settled_by_store)
     ctx_.note(LogPart::children, LogLevel::info, erasure_text(cause), child.spec->spec.id);
   if (!feed_.has_store()) return;
-  own_.insert(child.uid);
+  set(child.uid, child.spec->spec.id, &Erasure::is_own, true);
   erase({child.uid, child.spec->spec.id, current_spec(child)});
 }
 
 void Erasures::erase_for_remover(store::Erase request) {
-  if (!is_erasing(request.uid)) proxied_.on_asked(request.uid);
+  if (!is_erasing(request.uid))
+    table_.change(request.uid, request.id, [](Erasure& erasure) { erasure.proxied = kNever; });
   feed_.vacate(request.id);
   erase(std::move(request));
 }
 
-bool Erasures::erases_first(LocalChild& child) {
+bool Erasures::erases_first(const LocalChild& child) {
   if (!feed_.has_store() || !child.saves() || child.is_entity()) return false;
-  if (!std::exchange(child.is_erased, true) && own_.insert(child.uid).second)
-    erase({child.uid, child.spec->spec.id, stored_spec(*child.spec)});
+  const auto& id = child.spec->spec.id;
+  if (const auto known = table_.of(child.uid); !known.has_worker) {
+    table_.change(child.uid, id, [](Erasure& erasure) { erasure.has_worker = erasure.is_own = true; });
+    if (!known.is_own) erase({child.uid, id, stored_spec(*child.spec)});
+  }
   return is_erasing(child.uid) && !feed_.is_silent() && !mutated(Mutation::answers_stops_early);
 }
 
 void Erasures::withdraw(const Child& child) {
-  if (!feed_.has_store() || !child.durable() || !withdrawals_.insert(child.uid).second) return;
+  if (!feed_.has_store() || !child.durable() || is_withdrawing(child.uid)) return;
+  set(child.uid, child.spec->spec.id, &Erasure::is_withdrawal, true);
   erase({.uid = child.uid, .id = child.spec->spec.id, .spec = current_spec(child), .only_if_unsaved = true});
 }
 
@@ -58,7 +63,7 @@ void Erasures::on_withdrawn(const Uid& uid, store::Outcome outcome) {
     // The node that failed waits for a decision, and tries again when it sees a new version.
     registry_sync_.set_value(uid, child->value->next(ctx_.self()));
   }
-  withdrawals_.erase(uid);  // last, or a change above could complete the start
+  set(uid, {}, &Erasure::is_withdrawal, false);  // last, or a change above could complete the start
   events_.on_erase_answered(uid);
 }
 
@@ -67,7 +72,7 @@ void Erasures::on_going(const Child& child) {
   edits_.on_going(child);
   feed_.vacate(child.spec->spec.id);
   if (is_erasing(child.uid)) return;
-  awaited_.add(child.spec, ctx_.now);
+  table_.await(child.spec, ctx_.now);
   const auto* local = supervisor_.find(child.uid);
   if (find_owned(registry_, child.uid, ctx_.self()) != nullptr && (local == nullptr || !local->saves()))
     without_worker_.push_back(child.spec);
@@ -77,25 +82,27 @@ void Erasures::on_going(const Child& child) {
 /// of the turn, which may bring the tombstone, or the stop of the child's static section.
 void Erasures::erase_without_worker() {
   for (const auto& record : std::exchange(without_worker_, {}))
-    if (awaited_.contains(record->uid)) erase({record->uid, record->spec.id, stored_spec(*record)});
+    if (table_.of(record->uid).awaited) erase({record->uid, record->spec.id, stored_spec(*record)});
 }
 
 void Erasures::on(const store::Erase& erase, const store::Status& answer) {
-  unanswered_ids_.extract(local_hash(erase.id));
-  if (erase.only_if_unsaved) return on_withdrawn(erase.uid, answer.outcome);
-  proxied_.on_answered(erase.uid, ctx_.now);
-  if (own_.erase(erase.uid) != 0) events_.on_erase_answered(erase.uid);
-}
-
-bool Erasures::on_tombstone(const Uid& uid) {
-  awaited_.on_erased(uid);
-  return proxied_.take(uid);
+  const bool ends_own = !erase.only_if_unsaved && is_erasing(erase.uid);
+  table_.change(erase.uid, erase.id, [&](Erasure& erasure) {
+    PH_CHECK(erasure.unanswered > 0);
+    --erasure.unanswered;
+    if (erase.only_if_unsaved) return;
+    erasure.is_own = false;
+    if (erasure.proxied) erasure.proxied = ctx_.now;
+  });
+  if (erase.only_if_unsaved) on_withdrawn(erase.uid, answer.outcome);
+  if (ends_own) events_.on_erase_answered(erase.uid);
 }
 
 void Erasures::on_polled(Time asked_at, bool is_complete) {
-  for (const auto& record : awaited_.take_overdue(ctx_.now))
+  for (const auto& record : table_.take_overdue(ctx_.now))
     erase_for_remover({record->uid, record->spec.id, stored_spec(*record)});
-  if (is_complete) proxied_.on_polled(asked_at);
+  if (is_complete)
+    table_.purge(asked_at, [this](const Uid& uid) { return supervisor_.find(uid) != nullptr; });
 }
 
 }  // namespace processhub::protocol
