@@ -20,7 +20,7 @@ class ChildWiring final : public ChildEvents {
   void on_child_changed(Child& child) override;
   void on_child_going(const Child& child) override {
     hub_.placement.on_child_going(child);
-    hub_.requests.on_child_going(child);
+    hub_.requests.stopping().on_child_going(child);
     hub_.durables.erasures().on_going(child);
     hub_.registry_sync.saver().on_child_going(child);
     if (child.is_entity()) hub_.calls.look_again(child.spec->spec.id);
@@ -105,7 +105,8 @@ class ChildWiring final : public ChildEvents {
   }
   bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
   bool delays_stop(LocalChild& child) override {
-    return hub_.durables.erasures().erases_first(child) || hub_.requests.holds_back(child.spec->spec.id);
+    return hub_.durables.erasures().erases_first(child) ||
+           hub_.requests.stopping().holds_back(child.spec->spec.id);
   }
   bool stops_dependents_of(const std::string& parent) const override {
     return hub_.requests.stops_dependents_of(parent);

@@ -58,7 +58,7 @@ class ClusterWiring final : public ClusterEvents {
     hub_.quarantine.read_stored();
   }
   void on_status(NodeId node, MemberStatus status) override {
-    if (node == hub_.ctx.self()) hub_.requests.on_joined();
+    if (node == hub_.ctx.self()) hub_.requests.stopping().on_joined();
     hub_.registry_sync.continue_restoring();
     hub_.own.redistribution.note_cause(node, status != MemberStatus::leaving);
   }

@@ -148,7 +148,7 @@ class Dispatcher {
   void on(NodeId from, LoadReport& m) { hub_.balancer.on(from, m); }
   void on(NodeId from, LoadBoard& m) {
     hub_.balancer.on(from, m);
-    hub_.requests.on_load_told(static_cast<std::uint32_t>(m.ask));
+    hub_.requests.on_load_reported(static_cast<std::uint32_t>(m.ask));
   }
   void on(NodeId from, LoadAsk& m) { hub_.balancer.on(from, m); }
 

@@ -1,98 +1,54 @@
 #include "core/protocol/requests/operation.hpp"
 
-#include <algorithm>
+#include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
 
-Operation::Item& Operation::add_item(std::string id) {
-  auto& listed =
-      kind == Kind::start ? start.result.children[items.size()].id : stop.result.children.emplace_back().id;
-  listed = std::move(id);
-  ++open;
-  return items.emplace_back();
+bool RequestServices::is_entity(std::string_view id) const {
+  if (entity_type_in(id).empty()) return false;
+  const auto* child = registry.winner(id);
+  return child != nullptr ? child->is_entity()
+                          : placement.facts().partitions().kind_of(id) != EntityKind::none;
 }
 
-std::optional<Error>& Operation::error_of(std::size_t item) {
-  return kind == Kind::start ? start.result.children[item].error : stop.result.children[item].error;
+Acknowledged RequestServices::acknowledged() const {
+  const auto by = [this](std::size_t peers) {
+    return sync.acknowledged_by(mutated(Mutation::answers_too_early) ? 0 : peers);
+  };
+  return {by(ctx.config.spec_copies), by(membership.up_count())};
 }
 
-const std::string& Operation::id_of(std::size_t item) const {
-  return kind == Kind::start ? start.result.children[item].id : stop.result.children[item].id;
+void Operation::tick() {
+  if (confirmation_.expire(hub_->ctx.now)) touch();
+  if (hub_->ctx.now >= deadline_ && !std::exchange(is_late_, true)) touch();
 }
 
-void Operation::item_done(std::size_t item, std::optional<Error> error) {
-  if (items[item].done) return;
-  PH_CHECK(open > 0);
-  items[item].done = true;
-  --open;
-  if (!error) return;
-  error_of(item) = std::move(error);
-  ++failed;
+/// A member that has lost the publication notices that with the next heartbeat.
+void Operation::publish(bool awaits_members) {
+  if (confirmation_.publication() != 0) return;
+  confirmation_.set_publication(hub_->sync.flush_specs());
+  if (awaits_members) confirmation_.await_members(hub_->ctx.now + 2 * hub_->ctx.config.heartbeat_interval);
 }
 
-/// `item` is `of`, or has it below itself.
-bool Operation::is_above(std::size_t item, std::size_t of) const {
-  while (item != of) {
-    const auto up = stop.family.above.find(of);
-    if (up == stop.family.above.end()) return false;
-    of = up->second;
-  }
-  return true;
+bool Operation::is_durable(const Uid& uid) const {
+  const auto* child = hub_->registry.find(uid);
+  return child != nullptr && child->durable();
 }
 
-/// Nothing more comes below the item, or one that was there has ended.
-void Operation::release(std::size_t item) {
-  PH_CHECK(stop.family.below[item] > 0);
-  if (--stop.family.below[item] == 0) stop.family.ready.push_back(item);
+Error Operation::timeout_of(const char* verb, const std::string& id, bool is_done, bool needs_store) const {
+  if (is_done)
+    return {ErrorCode::timeout,
+            "too few nodes confirmed the " + std::string(verb) + " of '" + id + "' in time"};
+  const auto silence = needs_store ? hub_->durables.feed().silence() : std::string();
+  return {ErrorCode::timeout,
+          "'" + id + "' did not " + verb + " in time" + (silence.empty() ? "" : ", " + silence)};
 }
 
-/// The publication that announces this item.
-std::uint64_t Operation::publication_of(std::size_t item) const {
-  const auto in = std::partition_point(start.published.begin(), start.published.end(),
-                                       [&](const auto& part) { return part.first <= item; });
-  return in != start.published.end() ? in->second : publication;
+Error no_such_child(const std::string& id) {
+  return {ErrorCode::no_such_child, "no child '" + shortened(id) + "'"};
 }
 
-/// A million small pieces that are freed at once, on whichever thread, stall the heap of this one.
-void Operation::forget_stop(std::size_t item) {
-  stop.family.above.erase(item);
-  stop.family.below.erase(item);
-  if (token == 0) std::exchange(stop.result.children[item], {});  // nobody reads it
-}
-
-bool Operation::counts_are_right() const {
-  const auto not_done =
-      std::count_if(items.begin(), items.end(), [](const Item& item) { return !item.done; });
-  return open == static_cast<std::size_t>(not_done);
-}
-
-std::uint32_t OpenOperations::add(Operation::Kind kind, Token token, Time deadline) {
-  auto& operation = all[++last_id];
-  operation.kind = kind;
-  operation.token = token;
-  operation.deadline = deadline;
-  return last_id;
-}
-
-std::uint32_t OpenOperations::promote_stop(const Uid& uid) {
-  const auto found = followers.find(uid);
-  if (found == followers.end()) return 0;
-  for (const auto id : found->second) {
-    const auto op = all.find(id);
-    if (op == all.end() || op->second.kind != Operation::Kind::stop) continue;
-    op->second.items[op->second.index.find(uid)].followed = false;
-    unfollow(id, uid);
-    return id;
-  }
-  return 0;
-}
-
-void OpenOperations::unfollow(std::uint32_t id, const Uid& uid) {
-  const auto found = followers.find(uid);
-  if (found == followers.end()) return;
-  auto& ids = found->second;
-  ids.erase(std::remove(ids.begin(), ids.end(), id), ids.end());
-  if (ids.empty()) followers.erase(found);
-}
+Error stopped_before_it_ran() { return {ErrorCode::stopped, "stopped before it ran"}; }
 
 }  // namespace processhub::protocol

@@ -1,127 +1,110 @@
-// Operation: the progress of one open start, stop, change or move. OpenOperations holds all of them. Loop
-// thread.
+// Operation: what the four kinds of request have in common, and what they use of their hub. Requests holds
+// them in a OneOf, so a kind replaces a function of this class by declaring its own. Loop thread.
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
+#include <functional>
 #include <string>
-#include <utility>
-#include <vector>
+#include <string_view>
 
-#include "core/base/containers.hpp"
-#include "core/base/indexes.hpp"
-#include "core/protocol/context.hpp"
-#include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/removal.hpp"
+#include "core/protocol/children/quarantine.hpp"
+#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/placement/placement.hpp"
+#include "core/protocol/requests/child_items.hpp"
+#include "core/protocol/requests/confirmation.hpp"
+#include "core/protocol/requests/recent_stops.hpp"
+#include "core/protocol/requests/stopping_children.hpp"
 
 namespace processhub::protocol {
 
-struct Operation {
-  static constexpr Time kNoAnswer{};  ///< none is awaited
-  enum class Kind : std::uint8_t { start, stop, change, move };
-  /// One child of a request. Its result has the same index in the answer.
-  struct Item {
-    Uid uid{};
-    bool done = false;
-    bool followed = false;   ///< it lives by another request, which it keeps
-    bool announced = false;  ///< pre_children_start has named it
-    // Of a stop.
-    bool in_transit = false;  ///< a node may run the child without a row here
-    bool is_durable = false;
-    bool has_run = false;
-  };
-  /// Of a stop that takes along what belongs to a child, by item. Each is removed when nothing is below it.
-  struct Family {
-    std::vector<std::pair<std::size_t, Slot>> todo{};  ///< whose children are looked for, from which slot on
-    std::map<std::size_t, std::size_t> above{};
-    std::map<std::size_t, std::size_t> below{};  ///< how many are left; one more while they are looked for
-    std::vector<std::size_t> ready{};            ///< to be removed
-    std::vector<std::size_t> behind_others{};    ///< wait for children that were removed before
-  };
-  static constexpr std::size_t kNoPass = ~std::size_t{0};
-  /// How far each pass has come: all are made in slices.
-  struct Passes {
-    std::size_t checked = 0;    ///< specs validated: nothing starts before all are
-    std::size_t announced = 0;  ///< specs that pre_children_start has named before they became items
-    std::size_t next = 0;       ///< what begins next
-    std::size_t rechecked = kNoPass;
-    std::size_t timed_out = 0;
-    std::size_t rolled_back = 0;
-    std::size_t told = 0;
-  };
-  /// What a start asks for, and what came of it.
-  struct Start {
-    std::vector<ChildSpec> specs{};
-    StartOptions options{};  ///< which each spec takes over when it is validated
-    bool valid = false;      ///< who asks has seen to that
-    std::map<std::string, event::Brought> brought{};
-    bool asked = false;  ///< where its children go
-    Time answer_until{kNoAnswer};
-    std::map<std::size_t, ChildSpec> kept{};        ///< of followed items: started again if that child ends
-    std::vector<std::size_t> again{};               ///< of these, to be done at once
-    std::map<std::size_t, std::string> failures{};  ///< why the first starts of durable children failed
-    std::vector<Uid> marked_failed{};               ///< before they ran; to be removed in the next slice
-    bool awaits_stop = false;                       ///< of the child that has the next id, or of its parent
-    bool awaits_store = false;                      ///< to learn whether a removed child has a rival
-    /// If it begins in slices: so many items are complete with this publication.
-    std::vector<std::pair<std::size_t, std::uint64_t>> published{};
-    StartResult result{};
-  };
-  struct Stop {
-    event::Select select = event::Select::ids;
-    std::vector<std::string> ids{};     ///< or the prefix, the tag, the parent
-    bool spares_durable = false;        ///< of what belongs to them
-    std::vector<std::size_t> unsure{};  ///< items without a child, which the store may still have
-    bool with_parent = false;           ///< their parent has crashed or is gone; static ones may start again
-    Removal cause = Removal::stopped;
-    Time began{};
-    std::vector<std::size_t> unpolled{};  ///< items that wait for a poll of the store
-    SmallVector<NodeId, 2> witnesses{};   ///< whose rows the items in transit wait for
-    Family family{};
-    StopResult result{};
-  };
-  Item& add_item(std::string id);
-  std::optional<Error>& error_of(std::size_t item);
-  const std::string& id_of(std::size_t item) const;
-  void item_done(std::size_t item, std::optional<Error> error);
-  std::uint64_t publication_of(std::size_t item) const;
-  bool is_above(std::size_t item, std::size_t of) const;
-  void release(std::size_t item);
-  void forget_stop(std::size_t item);
-  bool counts_are_right() const;
+/// Counts up from 1, in the order of arrival. `Child::op` has the request that starts, stops or moves a
+/// child.
+using RequestId = std::uint32_t;
+class StopOperation;
 
-  Kind kind = Kind::start;
-  Token token = 0;
-  Time deadline{};
-  Start start{};
-  Stop stop{};
-  NodeId target{};  ///< of a move
-  Uid changed{};    ///< of a change
-  TextSet seen{};   ///< ids that were met
-  std::vector<Item> items{};
-  UidIndex index{};                   ///< the item of a child
-  bool begun = false;                 ///< all items exist
-  bool late = false;                  ///< the deadline has passed
-  std::size_t open = 0;               ///< items that are not done
-  std::size_t failed = 0;             ///< items with an error
-  std::uint64_t publication = 0;      ///< what must be confirmed; 0: not flushed yet
-  Time awaits_members_until{kNever};  ///< kNever: only `spec_copies` nodes must confirm it
-  Passes pass{};
+/// What a request does to the other open requests.
+class OpenRequests {
+ public:
+  virtual ~OpenRequests() = default;
+  /// The request has work for the next slice.
+  virtual void touch(RequestId id) = 0;
+  /// The request is notified of changes of a child that belongs to another request, until detach().
+  virtual void follow(RequestId id, const Uid& uid) = 0;
+  virtual void detach(RequestId id, const ChildItem& item) = 0;
+  /// Notifies all requests that wait for the child.
+  virtual void on_child_changed(Child& child) = 0;
+  /// Null: the request has ended, or is no stop.
+  virtual StopOperation* find_stop(RequestId id) = 0;
+  /// A stop takes the child from the request that has it.
+  virtual void on_stopped_first(const Child& child) = 0;
+  /// Adds a checked spec to the registry. Null if no node may own it; then the spec is not moved from.
+  virtual Child* create(ChildSpec&& spec, RequestId id, bool here) = 0;
 };
 
-struct OpenOperations {
-  /// Returns the id of the new operation.
-  std::uint32_t add(Operation::Kind kind, Token token, Time deadline);
-  void unfollow(std::uint32_t id, const Uid& uid);
-  /// A stop that follows this removed child takes it over, so that the registry keeps it. 0: there is none.
-  std::uint32_t promote_stop(const Uid& uid);
+/// Takes the id, the deadline, and a function that gets the outcome.
+using StopEntity = std::function<void(const std::string&, Time, std::function<void(Result<Bytes>)>)>;
 
-  std::map<std::uint32_t, Operation> all{};
-  /// Operations that wait for a child which another operation started or is stopping.
-  HashMap<Uid, SmallVector<std::uint32_t, 1>> followers{};
-  std::vector<std::uint32_t> touched{};  ///< have work to do in the next slice
-  std::uint32_t last_id = 0;
+struct RequestServices {
+  Context& ctx;
+  Registry& registry;
+  const Membership& membership;
+  RegistrySync& sync;
+  OwnerSelector& owners;
+  Placement& placement;
+  Durables& durables;
+  Quarantine& quarantine;
+  OpenRequests& open;
+  const StopEntity stop_entity;
+  StoppingChildren stopping{ctx, registry, membership};
+  RecentStops recent{durables.feed().has_store()};
+
+  /// The id has the form of an entity's, and no child has it.
+  bool is_entity(std::string_view id) const;
+  Acknowledged acknowledged() const;
 };
+
+enum class Progress : std::uint8_t { more, waits, answered };
+
+class Operation {
+ public:
+  Operation(RequestServices& hub, RequestId id, Token token, Time deadline)
+      : hub_(&hub), id_(id), token_(token), deadline_(deadline) {}
+
+  /// Only the acknowledgements of other nodes or of the store are missing.
+  bool awaits_confirmation() const { return true; }
+  void on_child_changed(const Child& /*child*/) {}
+  void on_stopped_first(const Uid& /*uid*/) {}
+  void on_view_changed() {}
+  /// A poll of the store has ended.
+  void on_looked_for() {}
+  /// Checks the waits that no event ends. True: the request can go on.
+  bool ends_wait() { return false; }
+  void tick();
+  Time next_deadline() const { return std::min(deadline_, confirmation_.deadline()); }
+
+ protected:
+  void touch() { hub_->open.touch(id_); }
+  /// Does nothing if the request's changes are published.
+  void publish(bool awaits_members);
+  template <class Items>
+  void recheck(Items& items, std::size_t& budget) {
+    items.recheck(budget, [this](const Uid& uid) {
+      if (auto* child = hub_->registry.find(uid)) hub_->open.on_child_changed(*child);
+    });
+  }
+  bool is_durable(const Uid& uid) const;
+  /// `is_done`: only the confirmation is missing. `needs_store`: a silent store explains the delay.
+  Error timeout_of(const char* verb, const std::string& id, bool is_done, bool needs_store) const;
+
+  RequestServices* hub_;
+  RequestId id_;
+  Token token_;
+  Time deadline_;
+  bool is_late_ = false;
+  Confirmation confirmation_{};
+};
+
+Error no_such_child(const std::string& id);
+Error stopped_before_it_ran();
 
 }  // namespace processhub::protocol

@@ -395,7 +395,7 @@ void StaticChildren::start_if_missing(std::size_t index) {
   const bool stopped = same && (known->second.stopped || erased_elsewhere_.contains(spec.id));
   if (stopped || (spec.durable && durables_.feed().look_for(spec.id))) return;
   if (spec.durable && stopped_before_.contains(spec.id)) return look_again();  // read during this pass
-  if (requests_.create(ChildSpec(spec), 0) == nullptr) {
+  if (requests_.create(ChildSpec(spec), 0, false) == nullptr) {
     if (unable_.insert(spec.id).second)
       ctx_.log(LogPart::children, LogLevel::error,
                "no node can run the static child '" + spec.id + "': " + requests_.why_nobody(spec));

@@ -1,0 +1,333 @@
+#include "core/protocol/requests/stop_operation.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/api/outcomes.hpp"
+#include "core/base/mutation.hpp"
+#include "core/protocol/published.hpp"
+
+namespace processhub::protocol {
+
+namespace {
+
+Error id_is_taken(const std::string& id) {
+  return {ErrorCode::moved, "another child now has the id '" + id + "': retry the stop"};
+}
+
+}  // namespace
+
+void remove_with_parent(RequestServices& hub, const Child& child, bool spares_durable) {
+  hub.ctx.note(LogPart::children, LogLevel::info, "ended with its parent", child.spec->spec.id);
+  if (!spares_durable) {
+    hub.recent.add(child.spec->spec.id, hub.ctx.now);
+    hub.recent.add_child(child.uid, hub.ctx.now);
+  }
+  hub.sync.remove_spec(Uid(child.uid), Removal::with_parent);
+}
+
+StopOperation::StopOperation(RequestServices& hub, RequestId id, event::StopChildren&& stop,
+                             StopOrigin origin, bool spares_durable)
+    : Operation(hub, id, stop.token, hub.ctx.now + stop.options.timeout),
+      origin_(origin),
+      spares_durable_(spares_durable),
+      select_(stop.select),
+      ids_(std::move(stop.values)),
+      began_(hub.ctx.now) {
+  if (select_ != event::Select::ids) ids_.resize(1);
+  items_.reserve(ids_.size());
+}
+
+Progress StopOperation::advance(std::size_t& budget) {
+  remove_ready();
+  if (is_late_) {
+    publish(false);
+    if (!time_out(budget)) return Progress::more;
+  } else if (!has_begun_) {
+    begin(budget);
+    remove_ready();
+    if (!has_begun_) return Progress::more;
+  }
+  seen_ = {};
+  // To free a million ids would hold up the loop.
+  if (auto ids = std::exchange(ids_, {}); ids.size() > kSlice)
+    hub_->ctx.emit(effect::Discard{{}, std::move(ids)});
+  recheck(items_, budget);
+  publish(is_by_user());
+  if (!is_late_ && (items_.open() > 0 || !confirmation_.is_complete(hub_->acknowledged())))
+    return items_.is_rechecked() ? Progress::waits : Progress::more;
+  const bool is_released = items_.release(budget, [this](std::size_t at) {
+    family_.forget(at);
+    if (!is_by_user()) std::exchange(items_.outcome(at), {});  // freed in slices too
+    hub_->open.detach(id_, items_[at]);
+  });
+  if (!is_released) return Progress::more;
+  answer();
+  return Progress::answered;
+}
+
+// -- selection
+
+void StopOperation::begin_with(Child& child) {
+  family_.begin_search(add(child));
+  std::size_t unlimited = kNoSlot;
+  gather_family(unlimited);
+  has_begun_ = true;
+}
+
+void StopOperation::begin(std::size_t& budget) {
+  gather_family(budget);
+  if (family_.is_searching()) return;
+  if (select_ == event::Select::ids) return select_ids(budget);
+  select_ == event::Select::parent ? select_children_of(ids_.front(), budget)
+                                   : select_matching(ids_.front(), budget);
+}
+
+void StopOperation::select_ids(std::size_t& budget) {
+  const bool is_complete = in_slices(next_, ids_.size(), budget, [this](std::size_t at) {
+    if (const auto soon = at + kPrefetchAhead; soon < ids_.size()) {
+      seen_.prefetch(ids_[soon]);
+      hub_->registry.expect(ids_[soon]);
+    }
+    if (seen_.insert(ids_[at])) select(ids_[at]);
+  });
+  has_begun_ = is_complete && !family_.is_searching();
+}
+
+void StopOperation::select_children_of(const std::string& parent, std::size_t& budget) {
+  auto& registry = hub_->registry;
+  if (items_.size() == 0 && registry.all_of(parent).empty() && registry.children_of(parent, 0, 1).empty()) {
+    has_begun_ = true;
+    return items_.end(items_.add(parent), no_such_child(parent));
+  }
+  const auto slots = registry.children_of(parent, static_cast<Slot>(next_), budget);
+  for (const auto slot : slots) {
+    --budget;
+    select(std::string(registry.at(slot)->spec->spec.id));
+    next_ = slot + 1;
+  }
+  has_begun_ = slots.empty() && budget > 0 && !family_.is_searching();
+}
+
+void StopOperation::select_matching(const std::string& key, std::size_t& budget) {
+  const bool is_complete = in_slices(next_, hub_->registry.slot_end(), budget, [&](std::size_t slot) {
+    const auto* child = hub_->registry.at(static_cast<Slot>(slot));
+    if (child == nullptr || !child->spec || child->is_entity()) return;
+    const auto& spec = child->spec->spec;
+    if (select_ == event::Select::prefix ? spec.id.starts_with(key) : spec.kind->tag == key)
+      select(std::string(spec.id));
+  });
+  has_begun_ = is_complete && !family_.is_searching();
+}
+
+void StopOperation::select(const std::string& id) {
+  if (hub_->is_entity(id)) return stop_entity(id);
+  const auto slots = hub_->registry.all_of(id);
+  if (slots.empty()) return stop_missing(items_.add(id));
+  for (const auto slot : slots) {
+    auto* child = hub_->registry.at(slot);
+    if (child == nullptr || items_.find(child->uid) != kNoNumber) continue;
+    const auto at = add(*child);
+    if (items_[at].followed) continue;
+    hub_->registry.parents().empty() && !awaits_children(at) ? remove(at, *child) : family_.begin_search(at);
+  }
+}
+
+/// Its stop is a call, which the entity deduplicates like any other.
+void StopOperation::stop_entity(const std::string& id) {
+  const auto at = items_.add(id);
+  hub_->quarantine.release(id);
+  hub_->stop_entity(id, deadline_, [&open = hub_->open, request = id_, at](const Result<Bytes>& answer) {
+    auto* stop = open.find_stop(request);
+    if (stop == nullptr || stop->items_[at].done) return;
+    answer ? stop->items_.end(at) : stop->items_.end(at, answer.error());
+    stop->touch();
+  });
+}
+
+std::size_t StopOperation::add(Child& child) {
+  const auto& id = child.spec->spec.id;
+  // The number of children with a prefix or parent is unknown, and to move a million items would hold up the
+  // loop. Memory that is not written to costs nothing.
+  if (items_.size() >= kSlice && items_.is_full())
+    items_.reserve(items_.size() + hub_->registry.live_count());
+  if (!spares_durable_) hub_->recent.add(id, hub_->ctx.now);
+  const auto at = items_.add(std::string(id));
+  items_.bind(at, child.uid);
+  items_[at].is_durable = child.durable();
+  items_[at].has_run = std::ranges::any_of(child.entries(), &Entry::runs_as_active);
+  for (const auto& e : child.entries())
+    if (e.listed() && hub_->membership.is_up(e.node)) items_.outcome(at).nodes.emplace_back(e.node.name());
+  if (const auto* other = hub_->open.find_stop(child.op)) {
+    if (is_by_user() && !other->is_by_user()) hub_->quarantine.stop(id);
+    items_[at].followed = true;
+    hub_->open.follow(id_, child.uid);
+  } else {
+    hub_->open.on_stopped_first(child);
+    child.op = id_;
+  }
+  return at;
+}
+
+void StopOperation::gather_family(std::size_t& budget) {
+  while (budget > 0 && family_.is_searching()) {
+    const auto [at, from] = family_.take_search();
+    const auto slots = hub_->registry.children_of(items_.id_of(at), from, budget);
+    if (slots.empty()) {
+      awaits_children(at) ? behind_others_.push_back(at) : family_.release(at);
+      --budget;
+      continue;
+    }
+    family_.continue_search({at, slots.back() + 1});
+    for (const auto slot : slots) {
+      --budget;
+      auto* child = hub_->registry.at(slot);
+      if (spares_durable_ && child->durable()) continue;
+      const bool is_new = items_.find(child->uid) == kNoNumber;
+      const auto below = is_new ? add(*child) : items_.find(child->uid);
+      if (items_[below].done || !family_.add(at, below, is_new)) continue;
+      if (is_new && !items_[below].followed) family_.begin_search(below);
+    }
+  }
+}
+
+// -- removal
+
+void StopOperation::remove_ready() {
+  if (!family_.has_ready()) return;
+  confirmation_.set_publication(0);
+  for (const auto at : family_.take_ready())
+    if (auto* child = hub_->registry.find(items_[at].uid); child != nullptr && child->spec)
+      remove(at, *child);
+}
+
+/// A parent stays in quarantine until here, while its children stop.
+void StopOperation::remove(std::size_t at, Child& child) {
+  const auto add_witness = [&](NodeId node) {
+    const auto* row = child.entry_of(node);
+    if (node == hub_->ctx.self() || !hub_->membership.is_up(node) || (row != nullptr && row->listed()))
+      return;
+    items_[at].in_transit = true;
+    if (std::ranges::count(witnesses_, node) == 0) witnesses_.push_back(node);
+  };
+  std::ranges::for_each(child.owners(), add_witness);
+  if (child.highest_epoch() <= 1) std::ranges::for_each(child.spec->first, add_witness);
+  if (origin_ == StopOrigin::with_parent) return remove_with_parent(*hub_, child, spares_durable_);
+  if (is_by_user()) hub_->quarantine.stop(child.spec->spec.id);
+  if (!spares_durable_) hub_->recent.add_child(child.uid, hub_->ctx.now);
+  hub_->placement.remove(child, is_by_user()                      ? Removal::stopped
+                                : origin_ == StopOrigin::finished ? Removal::finished
+                                                                  : Removal::config_files);
+}
+
+// -- waits
+
+bool StopOperation::awaits_witnesses(const Uid& uid) const {
+  const auto at = witnesses_.empty() ? kNoNumber : items_.find(uid);
+  return at != kNoNumber && items_[at].in_transit;
+}
+
+/// "No such child" is taken for "it is gone". A durable child is not, until the store has erased it.
+void StopOperation::stop_missing(std::size_t at) {
+  const auto& id = items_.id_of(at);
+  if (hub_->registry.winner(id) != nullptr) return items_.end(at, id_is_taken(id));
+  if (is_by_user() && hub_->durables.erasures().may_be_stored(id)) return unsure_.push_back(at);
+  // This node has only its crash mark. Nodes across a network partition may still list the child.
+  if (is_by_user() && hub_->quarantine.stop(id)) return items_.end(at);
+  end_item(at);
+}
+
+void StopOperation::on_child_changed(const Child& child) {
+  const auto at = items_.find_open(child.uid);
+  if (at == kNoNumber) return;
+  check(at, child);
+  if (items_.open() == 0 || family_.has_ready()) touch();
+}
+
+void StopOperation::check(std::size_t at, const Child& child) {
+  // A restarted parent waits for this stop, and must not wait for the store.
+  const bool is_erasing = origin_ != StopOrigin::with_parent &&
+                          hub_->durables.erasures().is_erasing(child.uid) &&
+                          !mutated(Mutation::answers_stops_early);
+  if (child.spec || is_listed(child, hub_->membership) || is_erasing) return;
+  // Only the stop that has removed the child knows its witnesses.
+  const auto* remover = items_[at].followed ? hub_->open.find_stop(child.op) : nullptr;
+  if (!(remover != nullptr ? remover : this)->awaits_witnesses(child.uid)) end_item(at);
+}
+
+/// The store may have another durable child with the id, which was started out of this node's sight.
+void StopOperation::end_item(std::size_t at) {
+  const auto& id = items_.id_of(at);
+  const auto& item = items_[at];
+  const bool asks_store = is_by_user() && select_ == event::Select::ids && (item.is_durable || !item.uid) &&
+                          !family_.has_parent(at);
+  if (asks_store && !hub_->durables.feed().has_polled_since(began_)) return unpolled_.push_back(at);
+  const auto was_out_of_sight = [&](Slot slot) {
+    const auto& other = *hub_->registry.at(slot);
+    return other.durable() && other.uid.origin != hub_->ctx.self() && (other.heard_late || !item.has_run);
+  };
+  if (asks_store && std::ranges::any_of(hub_->registry.all_of(id), was_out_of_sight))
+    return items_.end(at, id_is_taken(id));
+  if (!item.uid) return items_.end(at, no_such_child(id));
+  items_.end(at);
+  family_.on_stopped(at);
+}
+
+bool StopOperation::ends_wait() {
+  for (; !behind_others_.empty() && !is_late_ && !awaits_children(behind_others_.back());
+       behind_others_.pop_back())
+    family_.release(behind_others_.back());
+  if (family_.has_ready()) return true;
+  const auto has_reported = [this](NodeId node) {
+    return !hub_->membership.is_up(node) || hub_->sync.has_rows_after(node, confirmation_.publication());
+  };
+  if (!witnesses_.empty() && confirmation_.publication() != 0 &&
+      std::ranges::all_of(witnesses_, has_reported)) {
+    witnesses_.clear();
+    items_.recheck_all();
+    return true;
+  }
+  if (unpolled_.empty() || !hub_->durables.feed().has_polled_since(began_)) return false;
+  for (const auto at : std::exchange(unpolled_, {})) end_item(at);
+  return true;
+}
+
+void StopOperation::on_looked_for() {
+  if (unsure_.empty()) return;
+  for (const auto at : std::exchange(unsure_, {})) stop_missing(at);
+  touch();
+}
+
+// -- the end
+
+bool StopOperation::time_out(std::size_t& budget) {
+  if (!has_begun_ && select_ == event::Select::ids)
+    in_slices(next_, ids_.size(), budget, [this](std::size_t at) { items_.add(ids_[at]); });
+  if (budget == 0) return false;
+  // The children that were not found yet have no item that could fail.
+  if (!has_begun_ && select_ != event::Select::ids) items_.add(ids_.front());
+  has_begun_ = true;
+  const auto is_confirmed = [all = confirmation_.has_copies(hub_->acknowledged())](std::size_t) {
+    return all;
+  };
+  return items_.time_out(budget, is_confirmed, [this](std::size_t at) {
+    const auto& item = items_[at];
+    const bool needs_store =
+        !item.uid || hub_->durables.erasures().is_erasing(item.uid) || is_durable(item.uid);
+    items_.fail(at, timeout_of("stop", items_.id_of(at), item.done, needs_store));
+  });
+}
+
+void StopOperation::answer() {
+  StopResult result{status_by(items_.failed(), items_.size()), items_.take_outcomes()};
+  if (is_by_user()) return hub_->ctx.emit(effect::CompleteStop{token_, std::move(result)});
+  if (result.children.size() > kSlice) hub_->ctx.emit(effect::Discard{{}, {}, std::move(result.children)});
+  // The first child ends whatever became of its descendants.
+  if (auto* child = hub_->registry.find(items_[0].uid); child != nullptr && child->spec) remove(0, *child);
+}
+
+void StopOperation::give_up(const Error& error) {
+  if (is_by_user()) hub_->ctx.emit(effect::CompleteStop{token_, error});
+}
+
+}  // namespace processhub::protocol

@@ -1,0 +1,87 @@
+// StopOperation: selects the children of one stop, and removes them and their descendants, the deepest first.
+// docs/internals/children.md has the waits of each child. Loop thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/protocol/requests/operation.hpp"
+#include "core/protocol/requests/stop_family.hpp"
+
+namespace processhub::protocol {
+
+enum class StopOrigin : std::uint8_t {
+  user,          ///< the only origin that gets an answer
+  finished,      ///< the child has ended for good
+  with_parent,   ///< its parent has crashed or is gone; a static child may start again
+  config_files,  ///< it differs from its section, or has none any more
+};
+
+/// Removes a child without descendants whose parent has crashed or is gone.
+void remove_with_parent(RequestServices& hub, const Child& child, bool spares_durable);
+
+class StopOperation : public Operation {
+ public:
+  /// `spares_durable`: durable descendants keep running.
+  StopOperation(RequestServices& hub, RequestId id, event::StopChildren&& stop, StopOrigin origin,
+                bool spares_durable);
+
+  /// Selects this child and all its descendants at once, because its parent may ensure them in this turn.
+  void begin_with(Child& child);
+  Progress advance(std::size_t& budget);
+  StopOrigin origin() const { return origin_; }
+  bool has_begun() const { return has_begun_; }
+  bool awaits_confirmation() const { return has_begun_ && items_.open() == 0; }
+  /// The stop that has removed the child has ended, so this one keeps it in the registry.
+  void take_over(const Uid& uid) { items_[items_.find(uid)].followed = false; }
+  void on_child_changed(const Child& child);
+  void on_view_changed() { items_.recheck_all(); }
+  void on_looked_for();
+  bool ends_wait();
+  void give_up(const Error& error);
+
+ private:
+  struct Item : ChildItem {
+    bool in_transit = false;  ///< a node may run the child without a row here
+    bool is_durable = false;
+    bool has_run = false;
+  };
+
+  bool is_by_user() const { return origin_ == StopOrigin::user; }
+  void begin(std::size_t& budget);
+  void select_ids(std::size_t& budget);
+  void select_children_of(const std::string& parent, std::size_t& budget);
+  void select_matching(const std::string& key, std::size_t& budget);
+  void select(const std::string& id);
+  void stop_entity(const std::string& id);
+  std::size_t add(Child& child);
+  void gather_family(std::size_t& budget);
+  bool awaits_children(std::size_t at) {
+    return hub_->stopping.delays_stop(items_.id_of(at), items_[at].is_durable);
+  }
+  void remove_ready();
+  void remove(std::size_t at, Child& child);
+  bool awaits_witnesses(const Uid& uid) const;
+  void stop_missing(std::size_t at);
+  void check(std::size_t at, const Child& child);
+  void end_item(std::size_t at);
+  bool time_out(std::size_t& budget);
+  void answer();
+
+  StopOrigin origin_;
+  bool spares_durable_;
+  event::Select select_;
+  std::vector<std::string> ids_;  ///< or the prefix, the tag, the parent
+  Time began_;
+  TextSet seen_{};          ///< of `ids_`
+  std::size_t next_ = 0;    ///< of `ids_`, or the next slot of the registry
+  bool has_begun_ = false;  ///< all items exist
+  ChildItems<Item, ChildStopped> items_{};
+  StopFamily family_{};
+  std::vector<std::size_t> behind_others_{};  ///< wait for children that were removed before
+  std::vector<std::size_t> unsure_{};         ///< items without a child, which the store may still have
+  std::vector<std::size_t> unpolled_{};       ///< items that wait for a poll of the store
+  SmallVector<NodeId, 2> witnesses_{};        ///< whose rows the items in transit wait for
+};
+
+}  // namespace processhub::protocol
