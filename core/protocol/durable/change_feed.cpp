@@ -27,9 +27,8 @@ bool ChangeFeed::look_for(const std::string& id) {
   return true;
 }
 
-bool ChangeFeed::has_polled_since(Time time) {
+bool ChangeFeed::has_polled_since(Time time) const {
   if (!has_store() || polled_at_ >= time || mutated(Mutation::answers_stops_early)) return true;
-  poll_soon();
   return is_silent() && is_read_ && !membership_.misses_a_member() && registry_sync_.tables_current();
 }
 

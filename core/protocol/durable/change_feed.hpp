@@ -44,9 +44,9 @@ class ChangeFeed {
   void vacate(const std::string& id) { vacancies_.add(id); }
   /// For an id that the registry does not have. True: the store may have a child with it, and is polled.
   bool look_for(const std::string& id);
-  /// The registry has every durable child that the store had at this time. If not, the store is polled. In a
-  /// store outage, the members' registries count instead, if no member is missing and all have been pulled.
-  bool has_polled_since(Time time);
+  /// The registry has every durable child that the store had at this time. In a store outage, the members'
+  /// registries count instead, if no member is missing and all have been pulled.
+  bool has_polled_since(Time time) const;
   void poll_soon() {
     if (asked_at_ == kNever) next_poll_ = ctx_.now;
   }

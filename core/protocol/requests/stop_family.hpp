@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -44,8 +45,17 @@ class StopFamily {
     PH_CHECK(below_[item] > 0);
     if (--below_[item] == 0) ready_.push_back(item);
   }
-  void on_stopped(std::size_t item) {
-    if (const auto up = above_.find(item); up != above_.end()) release(up->second);
+  /// Returns the parent that it has released.
+  std::optional<std::size_t> on_stopped(std::size_t item) {
+    const auto up = above_.find(item);
+    if (up == above_.end()) return std::nullopt;
+    release(up->second);
+    return up->second;
+  }
+  /// How many releases the item waits for.
+  std::size_t left(std::size_t item) const {
+    const auto found = below_.find(item);
+    return found != below_.end() ? found->second : 0;
   }
   bool has_ready() const { return !ready_.empty(); }
   std::vector<std::size_t> take_ready() { return std::exchange(ready_, {}); }

@@ -123,7 +123,7 @@ void StopOperation::select_matching(const std::string& key, std::size_t& budget)
 void StopOperation::select(const std::string& id) {
   if (hub_->is_entity(id)) return stop_entity(id);
   const auto slots = hub_->registry.all_of(id);
-  if (slots.empty()) return stop_missing(items_.add(id));
+  if (slots.empty()) return check_unknown(items_.add(id));
   for (const auto slot : slots) {
     auto* child = hub_->registry.at(slot);
     if (child == nullptr || items_.find(child->uid) != kNoNumber) continue;
@@ -136,6 +136,7 @@ void StopOperation::select(const std::string& id) {
 /// Its stop is a call, which the entity deduplicates like any other.
 void StopOperation::stop_entity(const std::string& id) {
   const auto at = items_.add(id);
+  set_wait(at, {.is_live = true});
   hub_->quarantine.release(id);
   hub_->stop_entity(id, deadline_, [&open = hub_->open, request = id_, at](const Result<Bytes>& answer) {
     auto* stop = open.find_stop(request);
@@ -161,6 +162,7 @@ std::size_t StopOperation::add(Child& child) {
   if (const auto* other = hub_->open.find_stop(child.op)) {
     if (is_by_user() && !other->is_by_user()) hub_->quarantine.stop(id);
     items_[at].followed = true;
+    set_wait(at, {.is_live = true});
     hub_->open.follow(id_, child.uid);
   } else {
     hub_->open.on_stopped_first(child);
@@ -174,7 +176,9 @@ void StopOperation::gather_family(std::size_t& budget) {
     const auto [at, from] = family_.take_search();
     const auto slots = hub_->registry.children_of(items_.id_of(at), from, budget);
     if (slots.empty()) {
-      awaits_children(at) ? behind_others_.push_back(at) : family_.release(at);
+      items_[at].is_behind = awaits_children(at);
+      items_[at].is_behind ? behind_others_.push_back(at) : family_.release(at);
+      check_family(at);
       --budget;
       continue;
     }
@@ -203,6 +207,7 @@ void StopOperation::remove_ready() {
 
 /// A parent stays in quarantine until here, while its children stop.
 void StopOperation::remove(std::size_t at, Child& child) {
+  check_family(at);
   const auto add_witness = [&](NodeId node) {
     const auto* row = child.entry_of(node);
     if (node == hub_->ctx.self() || !hub_->membership.is_up(node) || (row != nullptr && row->listed()))
@@ -227,14 +232,29 @@ bool StopOperation::awaits_witnesses(const Uid& uid) const {
   return at != kNoNumber && items_[at].in_transit;
 }
 
+/// The store may have another durable child with the id, which was started out of this node's sight.
+bool StopOperation::asks_store(std::size_t at) const {
+  return is_by_user() && select_ == event::Select::ids && (items_[at].is_durable || !items_[at].uid) &&
+         !family_.has_parent(at);
+}
+
+/// Until the child is removed.
+void StopOperation::check_family(std::size_t at) {
+  const auto& item = items_[at];
+  if (item.done || item.wait > StopWait::removed_children) return;
+  set_wait(at, {.is_live = true,
+                .has_descendants = family_.left(at) > (item.is_behind ? 1U : 0U),
+                .has_removed_children = item.is_behind});
+}
+
 /// "No such child" is taken for "it is gone". A durable child is not, until the store has erased it.
-void StopOperation::stop_missing(std::size_t at) {
+void StopOperation::check_unknown(std::size_t at) {
   const auto& id = items_.id_of(at);
   if (hub_->registry.winner(id) != nullptr) return items_.end(at, id_is_taken(id));
-  if (is_by_user() && hub_->durables.erasures().may_be_stored(id)) return unsure_.push_back(at);
+  const bool may_be_stored = is_by_user() && hub_->durables.erasures().may_be_stored(id);
   // This node has only its crash mark. Nodes across a network partition may still list the child.
-  if (is_by_user() && hub_->quarantine.stop(id)) return items_.end(at);
-  end_item(at);
+  if (!may_be_stored && is_by_user() && hub_->quarantine.stop(id)) return items_.end(at);
+  set_wait(at, {.may_be_stored = may_be_stored, .needs_poll = needs_poll(at)});
 }
 
 void StopOperation::on_child_changed(const Child& child) {
@@ -245,38 +265,51 @@ void StopOperation::on_child_changed(const Child& child) {
 }
 
 void StopOperation::check(std::size_t at, const Child& child) {
+  if (child.spec) return;
+  if (items_[at].wait == StopWait::poll) return set_wait(at, {.needs_poll = needs_poll(at)});
   // A restarted parent waits for this stop, and must not wait for the store.
-  const bool is_erasing = origin_ != StopOrigin::with_parent &&
-                          hub_->durables.erasures().is_erasing(child.uid) &&
-                          !mutated(Mutation::answers_stops_early);
-  if (child.spec || is_listed(child, hub_->membership) || is_erasing) return;
+  const bool awaits_store = origin_ != StopOrigin::with_parent && !mutated(Mutation::answers_stops_early);
   // Only the stop that has removed the child knows its witnesses.
   const auto* remover = items_[at].followed ? hub_->open.find_stop(child.op) : nullptr;
-  if (!(remover != nullptr ? remover : this)->awaits_witnesses(child.uid)) end_item(at);
+  set_wait(at, {.is_listed = is_listed(child, hub_->membership),
+                .is_erasing = awaits_store && hub_->durables.erasures().is_erasing(child.uid),
+                .has_witnesses = (remover != nullptr ? remover : this)->awaits_witnesses(child.uid),
+                .needs_poll = needs_poll(at)});
 }
 
-/// The store may have another durable child with the id, which was started out of this node's sight.
+/// The only function that changes a wait. Workers and erasures end theirs with on_child_changed().
+void StopOperation::set_wait(std::size_t at, const StopFacts& facts) {
+  const auto wait = next_wait(facts);
+  const auto before = std::exchange(items_[at].wait, wait);
+  PH_CHECK(!items_[at].done && may_follow(before, wait));
+  if (wait == StopWait::lookup) unsure_.push_back(at);
+  if (wait == StopWait::poll && before != wait) unpolled_.push_back(at);
+  if (wait == StopWait::poll) hub_->durables.feed().poll_soon();
+  if (wait == StopWait::none) end_item(at);
+}
+
 void StopOperation::end_item(std::size_t at) {
   const auto& id = items_.id_of(at);
   const auto& item = items_[at];
-  const bool asks_store = is_by_user() && select_ == event::Select::ids && (item.is_durable || !item.uid) &&
-                          !family_.has_parent(at);
-  if (asks_store && !hub_->durables.feed().has_polled_since(began_)) return unpolled_.push_back(at);
   const auto was_out_of_sight = [&](Slot slot) {
     const auto& other = *hub_->registry.at(slot);
     return other.durable() && other.uid.origin != hub_->ctx.self() && (other.heard_late || !item.has_run);
   };
-  if (asks_store && std::ranges::any_of(hub_->registry.all_of(id), was_out_of_sight))
+  if (asks_store(at) && std::ranges::any_of(hub_->registry.all_of(id), was_out_of_sight))
     return items_.end(at, id_is_taken(id));
   if (!item.uid) return items_.end(at, no_such_child(id));
   items_.end(at);
-  family_.on_stopped(at);
+  if (const auto parent = family_.on_stopped(at)) check_family(*parent);
 }
 
 bool StopOperation::ends_wait() {
-  for (; !behind_others_.empty() && !is_late_ && !awaits_children(behind_others_.back());
-       behind_others_.pop_back())
-    family_.release(behind_others_.back());
+  while (!behind_others_.empty() && !is_late_ && !awaits_children(behind_others_.back())) {
+    const auto at = behind_others_.back();
+    behind_others_.pop_back();
+    items_[at].is_behind = false;
+    family_.release(at);
+    check_family(at);
+  }
   if (family_.has_ready()) return true;
   const auto has_reported = [this](NodeId node) {
     return !hub_->membership.is_up(node) || hub_->sync.has_rows_after(node, confirmation_.publication());
@@ -287,14 +320,17 @@ bool StopOperation::ends_wait() {
     items_.recheck_all();
     return true;
   }
-  if (unpolled_.empty() || !hub_->durables.feed().has_polled_since(began_)) return false;
-  for (const auto at : std::exchange(unpolled_, {})) end_item(at);
+  if (unpolled_.empty()) return false;
+  if (auto& feed = hub_->durables.feed(); !feed.has_polled_since(began_)) return feed.poll_soon(), false;
+  for (const auto at : std::exchange(unpolled_, {}))
+    if (!items_[at].done) set_wait(at, {});
   return true;
 }
 
 void StopOperation::on_looked_for() {
   if (unsure_.empty()) return;
-  for (const auto at : std::exchange(unsure_, {})) stop_missing(at);
+  for (const auto at : std::exchange(unsure_, {}))
+    if (!items_[at].done) check_unknown(at);
   touch();
 }
 

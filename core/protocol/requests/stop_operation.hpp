@@ -7,6 +7,7 @@
 
 #include "core/protocol/requests/operation.hpp"
 #include "core/protocol/requests/stop_family.hpp"
+#include "core/protocol/requests/stop_rules.hpp"
 
 namespace processhub::protocol {
 
@@ -42,6 +43,8 @@ class StopOperation : public Operation {
 
  private:
   struct Item : ChildItem {
+    StopWait wait = StopWait::descendants;
+    bool is_behind = false;   ///< it is in `behind_others_`
     bool in_transit = false;  ///< a node may run the child without a row here
     bool is_durable = false;
     bool has_run = false;
@@ -62,8 +65,14 @@ class StopOperation : public Operation {
   void remove_ready();
   void remove(std::size_t at, Child& child);
   bool awaits_witnesses(const Uid& uid) const;
-  void stop_missing(std::size_t at);
+  bool asks_store(std::size_t at) const;
+  bool needs_poll(std::size_t at) const {
+    return asks_store(at) && !hub_->durables.feed().has_polled_since(began_);
+  }
+  void check_family(std::size_t at);
+  void check_unknown(std::size_t at);
   void check(std::size_t at, const Child& child);
+  void set_wait(std::size_t at, const StopFacts& facts);
   void end_item(std::size_t at);
   bool time_out(std::size_t& budget);
   void answer();
@@ -78,9 +87,9 @@ class StopOperation : public Operation {
   bool has_begun_ = false;  ///< all items exist
   ChildItems<Item, ChildStopped> items_{};
   StopFamily family_{};
-  std::vector<std::size_t> behind_others_{};  ///< wait for children that were removed before
-  std::vector<std::size_t> unsure_{};         ///< items without a child, which the store may still have
-  std::vector<std::size_t> unpolled_{};       ///< items that wait for a poll of the store
+  std::vector<std::size_t> behind_others_{};  ///< StopWait::removed_children, also while descendants stop
+  std::vector<std::size_t> unsure_{};         ///< StopWait::lookup
+  std::vector<std::size_t> unpolled_{};       ///< StopWait::poll
   SmallVector<NodeId, 2> witnesses_{};        ///< whose rows the items in transit wait for
 };
 
