@@ -16,7 +16,7 @@ class DurableEvents {
   /// The store has erased this child, or has refused to withdraw it.
   virtual void on_erase_answered(const Uid& uid) = 0;
   /// The store has a change of metadata.
-  virtual void on_edit_stored() = 0;
+  virtual void on_edit_stored(const Uid& uid) = 0;
   /// The store is the first to show that this child has been removed.
   virtual void on_erased_elsewhere(const std::string& id) = 0;
   /// A static child of this file was stopped by hand.

@@ -43,13 +43,13 @@ void MetadataWrites::on(const store::Edit& edit, const store::Edit::Answer& answ
   const auto* child = registry_.find(edit.uid);
   if (answer.outcome != store::Outcome::outdated || !sent || ctx_.now > sent.mapped() + kChangeTimeout ||
       child == nullptr || !child->spec || child->value->noted.version != store::spec_version(*edit.spec))
-    return events_.on_edit_stored();
+    return events_.on_edit_stored(edit.uid);
   auto value = *child->value;
   value.noted.version = answer.stored_version + 1;
   value.noted.writer = ctx_.self();
   registry_sync_.set_value(edit.uid, value);
   on_edited(*child);
-  events_.on_edit_stored();
+  events_.on_edit_stored(edit.uid);
 }
 
 /// Such a writer may have ended before this node joined. An edit that was read from the store has no writer.

@@ -114,7 +114,7 @@ class ChildWiring final : public ChildEvents {
   void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
   // -- DurableEvents
   void on_erase_answered(const Uid& uid) override;
-  void on_edit_stored() override { hub_.requests.on_acknowledged(); }
+  void on_edit_stored(const Uid& uid) override { hub_.requests.on_edit_stored(uid); }
   void on_erased_elsewhere(const std::string& id) override { hub_.statics.on_erased_elsewhere(id); }
   bool on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by) override {
     return hub_.statics.on_stopped_before(spec, section, by);

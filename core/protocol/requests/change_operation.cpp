@@ -47,12 +47,13 @@ Result<Uid> ChangeOperation::apply(RequestServices& hub, event::RestartChild& re
 Progress ChangeOperation::advance(std::size_t& /*budget*/) {
   publish(false);
   const bool is_stored = !hub_->durables.edits().is_editing(uid_);
-  if (is_stored && confirmation_.has_copies(hub_->acknowledged())) {
+  if (is_stored && is_confirmed()) {
     hub_->ctx.emit(effect::CompleteVoid{token_, {}});
   } else if (is_late_) {
     give_up({ErrorCode::timeout, std::string(is_stored ? "too few nodes" : "the store has not") +
                                      " confirmed the change in time"});
   } else {
+    if (!is_stored) hub_->waits.await_child(id_, uid_);
     return Progress::waits;
   }
   return Progress::answered;

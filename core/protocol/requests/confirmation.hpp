@@ -24,8 +24,9 @@ class Confirmation {
   void await_members(Time until) { members_until_ = until; }
   /// kNever: only the copies count.
   Time deadline() const { return members_until_; }
-  /// True: the wait for all members has ended now.
-  bool expire(Time now) { return now >= members_until_ && (members_until_ = kNever, true); }
+  void expire(Time now) {
+    if (now >= members_until_) members_until_ = kNever;
+  }
 
   bool has_copies(const Acknowledged& acknowledged) const { return acknowledged.by_copies >= publication_; }
   bool is_complete(const Acknowledged& acknowledged) const {

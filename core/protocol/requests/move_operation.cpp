@@ -76,7 +76,7 @@ Progress MoveOperation::advance(std::size_t& budget) {
   if (!is_late_) recheck(items_, budget);
   publish(false);
   const bool is_done = items_.open() == 0;
-  if (!is_done || !confirmation_.has_copies(hub_->acknowledged())) {
+  if (!is_done || !is_confirmed()) {
     if (!is_late_) return items_.is_rechecked() ? Progress::waits : Progress::more;
     items_.fail(0, timeout_of("move", items_.id_of(0), is_done, is_durable(items_[0].uid)));
   }

@@ -18,7 +18,6 @@ class MoveOperation : public Operation {
   static Result<NodeId> apply(RequestServices& hub, const event::MigrateChild& migrate, const Child* child);
 
   Progress advance(std::size_t& budget);
-  bool awaits_confirmation() const { return items_.open() == 0; }
   void on_child_changed(const Child& child);
   void on_stopped_first(const Uid& uid);
   void on_view_changed() { items_.recheck_all(); }

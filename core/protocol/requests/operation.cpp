@@ -1,6 +1,5 @@
 #include "core/protocol/requests/operation.hpp"
 
-#include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
@@ -12,16 +11,15 @@ bool RequestServices::is_entity(std::string_view id) const {
                           : placement.facts().partitions().kind_of(id) != EntityKind::none;
 }
 
-Acknowledged RequestServices::acknowledged() const {
-  const auto by = [this](std::size_t peers) {
-    return sync.acknowledged_by(mutated(Mutation::answers_too_early) ? 0 : peers);
-  };
-  return {by(ctx.config.spec_copies), by(membership.up_count())};
+void Operation::check_time() {
+  confirmation_.expire(hub_->ctx.now);
+  is_late_ = hub_->ctx.now >= deadline_;
 }
 
-void Operation::tick() {
-  if (confirmation_.expire(hub_->ctx.now)) touch();
-  if (hub_->ctx.now >= deadline_ && !std::exchange(is_late_, true)) touch();
+bool Operation::is_confirmed() {
+  if (confirmation_.is_complete(hub_->acknowledged)) return true;
+  hub_->waits.await_confirmation(id_, confirmation_, hub_->acknowledged);
+  return false;
 }
 
 /// A member that has lost the publication notices that with the next heartbeat.

@@ -13,24 +13,22 @@
 #include "core/protocol/requests/child_items.hpp"
 #include "core/protocol/requests/confirmation.hpp"
 #include "core/protocol/requests/recent_stops.hpp"
+#include "core/protocol/requests/request_waits.hpp"
 #include "core/protocol/requests/stopping_children.hpp"
 
 namespace processhub::protocol {
 
-/// Counts up from 1, in the order of arrival. `Child::op` has the request that starts, stops or moves a
-/// child.
-using RequestId = std::uint32_t;
 class StopOperation;
 
 /// What a request does to the other open requests.
 class OpenRequests {
  public:
   virtual ~OpenRequests() = default;
-  /// The request has work for the next slice.
-  virtual void touch(RequestId id) = 0;
   /// The request is notified of changes of a child that belongs to another request, until detach().
   virtual void follow(RequestId id, const Uid& uid) = 0;
   virtual void detach(RequestId id, const ChildItem& item) = 0;
+  /// The request gets on_looked_for() when the next poll of the store has ended.
+  virtual void await_lookup(RequestId id) = 0;
   /// Notifies all requests that wait for the child.
   virtual void on_child_changed(Child& child) = 0;
   /// Null: the request has ended, or is no stop.
@@ -57,10 +55,15 @@ struct RequestServices {
   const StopEntity stop_entity;
   StoppingChildren stopping{ctx, registry, membership};
   RecentStops recent{durables.feed().has_store()};
+  RequestWaits waits{};
+  Acknowledged acknowledged{};  ///< as of this slice
 
   /// The id has the form of an entity's, and no child has it.
   bool is_entity(std::string_view id) const;
-  Acknowledged acknowledged() const;
+  /// This node has the rows that `node` had when it got the publication, or `node` is down.
+  bool has_reported(NodeId node, std::uint64_t publication) const {
+    return !membership.is_up(node) || sync.has_rows_after(node, publication);
+  }
 };
 
 enum class Progress : std::uint8_t { more, waits, answered };
@@ -70,22 +73,20 @@ class Operation {
   Operation(RequestServices& hub, RequestId id, Token token, Time deadline)
       : hub_(&hub), id_(id), token_(token), deadline_(deadline) {}
 
-  /// Only the acknowledgements of other nodes or of the store are missing.
-  bool awaits_confirmation() const { return true; }
   void on_child_changed(const Child& /*child*/) {}
   void on_stopped_first(const Uid& /*uid*/) {}
   void on_view_changed() {}
-  /// A poll of the store has ended.
   void on_looked_for() {}
-  /// Checks the waits that no event ends. True: the request can go on.
-  bool ends_wait() { return false; }
-  void tick();
+  /// Before each advance().
+  void check_time();
   Time next_deadline() const { return std::min(deadline_, confirmation_.deadline()); }
 
  protected:
-  void touch() { hub_->open.touch(id_); }
+  void touch() { hub_->waits.wake(id_); }
   /// Does nothing if the request's changes are published.
   void publish(bool awaits_members);
+  /// False: the request is woken when that may have changed.
+  bool is_confirmed();
   template <class Items>
   void recheck(Items& items, std::size_t& budget) {
     items.recheck(budget, [this](const Uid& uid) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 #include <utility>
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 
@@ -69,15 +70,15 @@ void Requests::detach(RequestId id, const ChildItem& item) {
   auto* child = item.uid ? hub_.registry.find(item.uid) : nullptr;
   if (child == nullptr || child->op != id) return;
   child->op = child->spec ? 0 : promote_stop(item.uid);
+  hub_.waits.on_child(item.uid);
   hub_.registry.release_if_empty(*child);
 }
 
 void Requests::unfollow(RequestId id, const Uid& uid) {
   const auto found = followers_.find(uid);
   if (found == followers_.end()) return;
-  auto& ids = found->second;
-  ids.erase(std::remove(ids.begin(), ids.end(), id), ids.end());
-  if (ids.empty()) followers_.erase(found);
+  found->second.erase(id);
+  if (found->second.empty()) followers_.erase(found);
 }
 
 /// A stop that follows this removed child takes it over, so that the registry keeps it. 0: there is none.
@@ -96,10 +97,11 @@ RequestId Requests::promote_stop(const Uid& uid) {
 
 void Requests::on_child_changed(Child& child) {
   const auto notify = [&](auto& operation) { operation.on_child_changed(child); };
+  hub_.waits.on_child(child.uid);
   with(child.op, notify);
   const auto found = followers_.empty() ? followers_.end() : followers_.find(child.uid);
   if (found == followers_.end()) return;
-  for (const auto id : SmallVector<RequestId, 1>(found->second)) with(id, notify);
+  for (const auto id : std::vector(found->second.begin(), found->second.end())) with(id, notify);
 }
 
 void Requests::on_stopped_first(const Child& child) {
@@ -115,13 +117,19 @@ bool Requests::on_start_failed(const Uid& uid, const std::string& why) {
 // -- slices and deadlines
 
 void Requests::on_looked_for() {
-  for (auto& [id, any] : all_) visit([](auto& operation) { operation.on_looked_for(); }, any);
+  for (const auto id : std::exchange(lookups_, {}))
+    with(id, [](auto& operation) { operation.on_looked_for(); });
+}
+
+void Requests::on_edit_stored(const Uid& uid) {
+  if (!hub_.durables.edits().is_editing(uid)) hub_.waits.on_child(uid);
 }
 
 void Requests::on_view_changed() {
-  for (auto& [id, any] : all_) {
-    touch(id);
-    visit([](auto& operation) { operation.on_view_changed(); }, any);
+  has_acknowledgements_ = true;
+  for (auto& [id, open] : all_) {
+    hub_.waits.wake(id);
+    visit([](auto& operation) { operation.on_view_changed(); }, open.operation);
   }
 }
 
@@ -129,41 +137,62 @@ void Requests::on_load_reported(RequestId id) {
   if (auto* start = find<StartOperation>(id)) start->on_load_reported();
 }
 
+void Requests::wake_waiting() {
+  auto& waits = hub_.waits;
+  waits.on_time(hub_.ctx.now);
+  waits.check_rows(
+      [this](NodeId node, std::uint64_t publication) { return hub_.has_reported(node, publication); });
+  auto& feed = hub_.durables.feed();
+  if (waits.check_polls([&](Time since) { return feed.has_polled_since(since); })) feed.poll_soon();
+  if (!waits.has_woken() && !(has_acknowledgements_ && waits.awaits_confirmations())) return;
+  has_acknowledgements_ = false;
+  const auto by = [this](std::size_t peers) {
+    return hub_.sync.acknowledged_by(mutated(Mutation::answers_too_early) ? 0 : peers);
+  };
+  hub_.acknowledged = {by(hub_.ctx.config.spec_copies), by(hub_.membership.up_count())};
+  waits.on_acknowledged(hub_.acknowledged);
+}
+
+/// In the order of arrival. A request gets no slice while an earlier one has work left.
 bool Requests::work(std::size_t budget) {
-  if (std::exchange(has_acknowledgements_, false))
-    for (const auto& [id, any] : all_)
-      if (visit([](const auto& operation) { return operation.awaits_confirmation(); }, any)) touch(id);
-  auto ids = std::exchange(touched_, {});
-  std::ranges::sort(ids);
-  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
-  for (const auto id : ids) {
-    auto progress = Progress::waits;
-    with(id, [&](auto& operation) { progress = operation.advance(budget); });
-    if (progress == Progress::more) touch(id);
-    if (progress == Progress::answered) all_.erase(id);
-  }
-  for (auto& [id, any] : all_)
-    if (visit([](auto& operation) { return operation.ends_wait(); }, any)) touch(id);
-  return !touched_.empty();
+  wake_waiting();
+  for (RequestId id = 0; budget > 0 && (id = hub_.waits.take_woken(id)) != 0;) advance(id, budget);
+  wake_waiting();
+  return hub_.waits.has_woken();
+}
+
+void Requests::advance(RequestId id, std::size_t& budget) {
+  const auto found = all_.find(id);
+  if (found == all_.end()) return;
+  auto& open = found->second;
+  const auto before = budget;
+  auto progress = Progress::more;
+  const auto deadline = visit(
+      [&](auto& operation) {
+        operation.check_time();
+        while (progress == Progress::more && budget > 0) progress = operation.advance(budget);
+        return progress == Progress::waits ? operation.next_deadline() : kNever;
+      },
+      open.operation);
+  budget = std::min(budget, before - 1);
+  hub_.waits.move_deadline(id, std::exchange(open.deadline, deadline), deadline);
+  if (progress == Progress::more) hub_.waits.wake(id);
+  if (progress == Progress::answered) all_.erase(found);
 }
 
 void Requests::tick() {
   hub_.recent.expire(hub_.ctx.now);
   hub_.stopping.tick();
-  for (auto& [id, any] : all_) visit([](auto& operation) { operation.tick(); }, any);
 }
 
 Time Requests::next_deadline() const {
-  if (!touched_.empty()) return Time::zero();
-  Time due = kNever;
-  for (const auto& [id, any] : all_)
-    due = std::min(due, visit([](const auto& operation) { return operation.next_deadline(); }, any));
-  return due;
+  return hub_.waits.has_woken() ? Time::zero() : hub_.waits.next_deadline();
 }
 
 void Requests::fail_all(const Error& error) {
-  for (auto& [id, any] : all_) visit([&](auto& operation) { operation.give_up(error); }, any);
+  for (auto& [id, open] : all_) visit([&](auto& operation) { operation.give_up(error); }, open.operation);
   all_.clear();
+  hub_.waits = {};
 }
 
 }  // namespace processhub::protocol

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,7 +45,8 @@ class Requests final : public OpenRequests {
   std::string why_nobody(const ChildSpec& spec) const;
 
   bool waits_for(const Child& child) const {
-    return child.op != 0 || (!followers_.empty() && followers_.contains(child.uid));
+    return child.op != 0 || (!followers_.empty() && followers_.contains(child.uid)) ||
+           hub_.waits.awaits_child(child.uid);
   }
   void on_child_changed(Child& child) override;
   /// The owner could not start the child. False: no start waits for it.
@@ -52,6 +54,7 @@ class Requests final : public OpenRequests {
   /// A poll of the store has ended.
   void on_looked_for();
   void on_acknowledged() { has_acknowledgements_ = true; }
+  void on_edit_stored(const Uid& uid);
   void on_view_changed();
   /// The answer to OwnerSelector::ask_for_places() with this number.
   void on_load_reported(RequestId id);
@@ -75,8 +78,13 @@ class Requests final : public OpenRequests {
  private:
   using Any = OneOf<StartOperation, StopOperation, MoveOperation, ChangeOperation>;
 
-  void touch(RequestId id) override { touched_.push_back(id); }
-  void follow(RequestId id, const Uid& uid) override { followers_[uid].push_back(id); }
+  struct Open {
+    Any operation;
+    Time deadline = kNever;  ///< its entry in RequestWaits
+  };
+
+  void await_lookup(RequestId id) override { lookups_.insert(id); }
+  void follow(RequestId id, const Uid& uid) override { followers_[uid].insert(id); }
   void detach(RequestId id, const ChildItem& item) override;
   StopOperation* find_stop(RequestId id) override { return find<StopOperation>(id); }
   void on_stopped_first(const Child& child) override;
@@ -84,20 +92,20 @@ class Requests final : public OpenRequests {
   template <class Kind, class... Arguments>
   Kind& add(Arguments&&... arguments) {
     const auto id = ++last_id_;
-    touch(id);
-    return get<Kind>(
-        all_.emplace_hint(all_.end(), id, Kind(hub_, id, std::forward<Arguments>(arguments)...))->second);
+    hub_.waits.wake(id);
+    Kind operation(hub_, id, std::forward<Arguments>(arguments)...);
+    return get<Kind>(all_.emplace_hint(all_.end(), id, Open{std::move(operation)})->second.operation);
   }
   template <class Kind>
   Kind* find(RequestId id) {
     const auto found = id == 0 ? all_.end() : all_.find(id);
-    return found == all_.end() ? nullptr : get_if<Kind>(&found->second);
+    return found == all_.end() ? nullptr : get_if<Kind>(&found->second.operation);
   }
   /// Calls visit(operation) if the request is still open.
   template <class Visit>
   void with(RequestId id, Visit visitor) {
     if (const auto found = id == 0 ? all_.end() : all_.find(id); found != all_.end())
-      visit(visitor, found->second);
+      visit(visitor, found->second.operation);
   }
   template <class Change>
   void change(Change& request) {
@@ -107,11 +115,13 @@ class Requests final : public OpenRequests {
   }
   void unfollow(RequestId id, const Uid& uid);
   RequestId promote_stop(const Uid& uid);
+  void wake_waiting();
+  void advance(RequestId id, std::size_t& budget);
 
   RequestServices hub_;
-  std::map<RequestId, Any> all_{};
-  HashMap<Uid, SmallVector<RequestId, 1>> followers_{};
-  std::vector<RequestId> touched_{};
+  std::map<RequestId, Open> all_{};
+  HashMap<Uid, std::set<RequestId>> followers_{};
+  std::set<RequestId> lookups_{};
   RequestId last_id_ = 0;
   std::uint64_t last_counter_ = 0;  ///< of the uids that this node creates
   bool has_acknowledgements_ = false;

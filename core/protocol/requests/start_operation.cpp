@@ -33,7 +33,7 @@ Progress StartOperation::advance(std::size_t& budget) {
   recheck(items_, budget);
   const auto is_new = [](const Item& item) { return item.uid && !item.followed; };
   if (confirmation_.publication() == 0) publish(std::ranges::any_of(items_.all(), is_new));
-  if (!is_late_ && (items_.open() > 0 || !confirmation_.is_complete(hub_->acknowledged())))
+  if (!is_late_ && (items_.open() > 0 || !is_confirmed()))
     return items_.is_rechecked() ? Progress::waits : Progress::more;
   const bool rolls_back = options_.on_failure == OnFailure::rollback && items_.failed() > 0;
   if ((rolls_back && !roll_back(budget)) || !release(budget)) return Progress::more;
@@ -53,14 +53,10 @@ Progress StartOperation::begin(std::size_t& budget) {
   if (awaits_load()) return Progress::waits;
   ids_ = {};  // it refers to ids that are moved from now on
   announce(budget);
-  for (; budget > 0 && items_.size() < specs_.size(); --budget) {
-    awaits_stop_ = meets_stop();
-    if (awaits_stop_) break;
-    begin_item();
-  }
+  for (; budget > 0 && items_.size() < specs_.size() && !awaits_stop(); --budget) begin_item();
   published_.emplace_back(items_.size(), hub_->sync.flush_specs());
   has_begun_ = items_.size() == specs_.size();
-  return awaits_stop_ ? Progress::waits : Progress::more;
+  return budget > 0 ? Progress::waits : Progress::more;
 }
 
 Result<void> StartOperation::check_specs(std::size_t& budget) {
@@ -87,16 +83,12 @@ bool StartOperation::awaits_load() {
   constexpr Duration kPatience = std::chrono::milliseconds(200);
   if (!std::exchange(has_asked_for_load_, true) && hub_->owners.ask_for_places(id_, specs_.size()))
     load_until_ = hub_->ctx.now + kPatience;
+  if (hub_->ctx.now >= load_until_) load_until_ = kNever;
   return load_until_ != kNever;
 }
 
 void StartOperation::on_load_reported() {
   if (std::exchange(load_until_, kNever) != kNever) touch();
-}
-
-void StartOperation::tick() {
-  if (hub_->ctx.now >= load_until_) on_load_reported();
-  Operation::tick();
 }
 
 /// Names the children that begin in this slice. An `ensure` does not know yet which of them start.
@@ -110,11 +102,13 @@ void StartOperation::announce(std::size_t budget) {
 }
 
 /// An ensure must not take a child that is about to go. A restarted parent finds the ids of its family free.
-bool StartOperation::meets_stop() const {
+bool StartOperation::awaits_stop() {
   const auto is_in_the_way = [this](const std::string& id, bool in_any_stop) {
     const auto* child = id.empty() ? nullptr : hub_->registry.winner(id);
     const auto* stop = child != nullptr ? hub_->open.find_stop(child->op) : nullptr;
-    return stop != nullptr && (in_any_stop || stop->origin() == StopOrigin::with_parent);
+    if (stop == nullptr || (!in_any_stop && stop->origin() != StopOrigin::with_parent)) return false;
+    hub_->waits.await_child(id_, child->uid);
+    return true;
   };
   const auto& spec = specs_[items_.size()];
   return is_in_the_way(spec.id, options_.ensure) || is_in_the_way(spec.parent, false);
@@ -280,7 +274,7 @@ void StartOperation::on_removed(std::size_t at) {
   const bool has_rival = hub_->registry.winner(id) != nullptr;
   // The store can refuse a durable child for a rival that this node does not know yet.
   if (!has_rival && !items_[at].followed && hub_->durables.feed().look_for(id)) {
-    awaits_store_ = true;
+    hub_->open.await_lookup(id_);
   } else if (options_.ensure) {
     again_.push_back(at);
   } else {
@@ -290,7 +284,6 @@ void StartOperation::on_removed(std::size_t at) {
 }
 
 void StartOperation::on_looked_for() {
-  if (!std::exchange(awaits_store_, false)) return;
   items_.recheck_all();
   touch();
 }
@@ -301,7 +294,7 @@ bool StartOperation::time_out(std::size_t& budget) {
   for (; budget > 0 && !has_begun_ && items_.size() < specs_.size(); --budget) add_item();
   if (budget == 0) return false;
   has_begun_ = true;
-  const auto is_confirmed = [this, upto = hub_->acknowledged().by_copies](std::size_t at) {
+  const auto is_confirmed = [this, upto = hub_->acknowledged.by_copies](std::size_t at) {
     const auto slice =
         std::ranges::partition_point(published_, [&](const auto& one) { return one.first <= at; });
     return (slice != published_.end() ? slice->second : confirmation_.publication()) <= upto;

@@ -17,7 +17,6 @@ class StartOperation : public Operation {
 
   Progress advance(std::size_t& budget);
   bool has_begun() const { return has_begun_; }
-  bool awaits_confirmation() const { return has_begun_ && items_.open() == 0; }
   void on_child_changed(const Child& child);
   /// The owner could not start the child. False: this request does not wait for it.
   bool on_start_failed(const Child& child, const std::string& why);
@@ -26,8 +25,6 @@ class StartOperation : public Operation {
   void on_looked_for();
   /// The leader has reported how busy the nodes are.
   void on_load_reported();
-  bool ends_wait() { return awaits_stop_ && !is_late_ && !meets_stop(); }
-  void tick();
   Time next_deadline() const { return std::min(Operation::next_deadline(), load_until_); }
   void give_up(const Error& error);
 
@@ -40,7 +37,7 @@ class StartOperation : public Operation {
   Result<void> check_specs(std::size_t& budget);
   bool awaits_load();
   void announce(std::size_t budget);
-  bool meets_stop() const;
+  bool awaits_stop();
   std::size_t add_item();
   void begin_item();
   void create(std::size_t at, ChildSpec&& spec);
@@ -67,8 +64,6 @@ class StartOperation : public Operation {
   bool has_begun_ = false;  ///< all items exist
   bool has_asked_for_load_ = false;
   Time load_until_ = kNever;
-  bool awaits_stop_ = false;                       ///< of the child that has the next id, or of its parent
-  bool awaits_store_ = false;                      ///< to learn whether a removed child has a rival
   std::map<std::size_t, ChildSpec> kept_{};        ///< of followed items: started again if that child ends
   std::vector<std::size_t> again_{};               ///< items whose child has ended before it ran
   std::map<std::size_t, std::string> failures_{};  ///< why the first starts of durable children failed

@@ -39,12 +39,14 @@ StopOperation::StopOperation(RequestServices& hub, RequestId id, event::StopChil
 }
 
 Progress StopOperation::advance(std::size_t& budget) {
+  if (!is_late_) check_removed_children();
   remove_ready();
   if (is_late_) {
     publish(false);
     if (!time_out(budget)) return Progress::more;
   } else if (!has_begun_) {
     begin(budget);
+    check_removed_children();
     remove_ready();
     if (!has_begun_) return Progress::more;
   }
@@ -52,9 +54,11 @@ Progress StopOperation::advance(std::size_t& budget) {
   // To free a million ids would hold up the loop.
   if (auto ids = std::exchange(ids_, {}); ids.size() > kSlice)
     hub_->ctx.emit(effect::Discard{{}, std::move(ids)});
-  recheck(items_, budget);
   publish(is_by_user());
-  if (!is_late_ && (items_.open() > 0 || !confirmation_.is_complete(hub_->acknowledged())))
+  check_witnesses();
+  recheck(items_, budget);
+  check_poll();
+  if (!is_late_ && (items_.open() > 0 || !is_confirmed()))
     return items_.is_rechecked() ? Progress::waits : Progress::more;
   const bool is_released = items_.release(budget, [this](std::size_t at) {
     family_.forget(at);
@@ -129,7 +133,7 @@ void StopOperation::select(const std::string& id) {
     if (child == nullptr || items_.find(child->uid) != kNoNumber) continue;
     const auto at = add(*child);
     if (items_[at].followed) continue;
-    hub_->registry.parents().empty() && !awaits_children(at) ? remove(at, *child) : family_.begin_search(at);
+    hub_->registry.parents().empty() && !blocker_of(at) ? remove(at, *child) : family_.begin_search(at);
   }
 }
 
@@ -176,7 +180,7 @@ void StopOperation::gather_family(std::size_t& budget) {
     const auto [at, from] = family_.take_search();
     const auto slots = hub_->registry.children_of(items_.id_of(at), from, budget);
     if (slots.empty()) {
-      items_[at].is_behind = awaits_children(at);
+      items_[at].is_behind = static_cast<bool>(blocker_of(at));
       items_[at].is_behind ? behind_others_.push_back(at) : family_.release(at);
       check_family(at);
       --budget;
@@ -282,9 +286,14 @@ void StopOperation::set_wait(std::size_t at, const StopFacts& facts) {
   const auto wait = next_wait(facts);
   const auto before = std::exchange(items_[at].wait, wait);
   PH_CHECK(!items_[at].done && may_follow(before, wait));
-  if (wait == StopWait::lookup) unsure_.push_back(at);
-  if (wait == StopWait::poll && before != wait) unpolled_.push_back(at);
-  if (wait == StopWait::poll) hub_->durables.feed().poll_soon();
+  if (wait == StopWait::lookup) {
+    unsure_.push_back(at);
+    hub_->open.await_lookup(id_);
+  }
+  if (wait == StopWait::poll && before != wait) {
+    unpolled_.push_back(at);
+    hub_->waits.await_poll(id_, began_);
+  }
   if (wait == StopWait::none) end_item(at);
 }
 
@@ -302,33 +311,38 @@ void StopOperation::end_item(std::size_t at) {
   if (const auto parent = family_.on_stopped(at)) check_family(*parent);
 }
 
-bool StopOperation::ends_wait() {
-  while (!behind_others_.empty() && !is_late_ && !awaits_children(behind_others_.back())) {
+void StopOperation::check_removed_children() {
+  for (; !behind_others_.empty(); behind_others_.pop_back()) {
     const auto at = behind_others_.back();
-    behind_others_.pop_back();
+    if (const auto blocker = blocker_of(at)) return hub_->waits.await_child(id_, blocker);
     items_[at].is_behind = false;
     family_.release(at);
     check_family(at);
   }
-  if (family_.has_ready()) return true;
-  const auto has_reported = [this](NodeId node) {
-    return !hub_->membership.is_up(node) || hub_->sync.has_rows_after(node, confirmation_.publication());
-  };
-  if (!witnesses_.empty() && confirmation_.publication() != 0 &&
-      std::ranges::all_of(witnesses_, has_reported)) {
-    witnesses_.clear();
-    items_.recheck_all();
-    return true;
-  }
-  if (unpolled_.empty()) return false;
-  if (auto& feed = hub_->durables.feed(); !feed.has_polled_since(began_)) return feed.poll_soon(), false;
+}
+
+Time StopOperation::next_deadline() const {
+  return std::min(Operation::next_deadline(),
+                  behind_others_.empty() ? kNever : hub_->stopping.next_deadline());
+}
+
+void StopOperation::check_witnesses() {
+  if (witnesses_.empty()) return;
+  const auto publication = confirmation_.publication();
+  for (const auto node : witnesses_)
+    if (!hub_->has_reported(node, publication)) return hub_->waits.await_rows(id_, node, publication);
+  witnesses_.clear();
+  items_.recheck_all();
+}
+
+void StopOperation::check_poll() {
+  if (unpolled_.empty()) return;
+  if (!hub_->durables.feed().has_polled_since(began_)) return hub_->waits.await_poll(id_, began_);
   for (const auto at : std::exchange(unpolled_, {}))
     if (!items_[at].done) set_wait(at, {});
-  return true;
 }
 
 void StopOperation::on_looked_for() {
-  if (unsure_.empty()) return;
   for (const auto at : std::exchange(unsure_, {}))
     if (!items_[at].done) check_unknown(at);
   touch();
@@ -343,9 +357,7 @@ bool StopOperation::time_out(std::size_t& budget) {
   // The children that were not found yet have no item that could fail.
   if (!has_begun_ && select_ != event::Select::ids) items_.add(ids_.front());
   has_begun_ = true;
-  const auto is_confirmed = [all = confirmation_.has_copies(hub_->acknowledged())](std::size_t) {
-    return all;
-  };
+  const auto is_confirmed = [all = confirmation_.has_copies(hub_->acknowledged)](std::size_t) { return all; };
   return items_.time_out(budget, is_confirmed, [this](std::size_t at) {
     const auto& item = items_[at];
     const bool needs_store =

@@ -32,13 +32,12 @@ class StopOperation : public Operation {
   Progress advance(std::size_t& budget);
   StopOrigin origin() const { return origin_; }
   bool has_begun() const { return has_begun_; }
-  bool awaits_confirmation() const { return has_begun_ && items_.open() == 0; }
   /// The stop that has removed the child has ended, so this one keeps it in the registry.
   void take_over(const Uid& uid) { items_[items_.find(uid)].followed = false; }
   void on_child_changed(const Child& child);
   void on_view_changed() { items_.recheck_all(); }
   void on_looked_for();
-  bool ends_wait();
+  Time next_deadline() const;
   void give_up(const Error& error);
 
  private:
@@ -59,9 +58,12 @@ class StopOperation : public Operation {
   void stop_entity(const std::string& id);
   std::size_t add(Child& child);
   void gather_family(std::size_t& budget);
-  bool awaits_children(std::size_t at) {
-    return hub_->stopping.delays_stop(items_.id_of(at), items_[at].is_durable);
+  Uid blocker_of(std::size_t at) {
+    return hub_->stopping.blocker_of(items_.id_of(at), items_[at].is_durable);
   }
+  void check_removed_children();
+  void check_witnesses();
+  void check_poll();
   void remove_ready();
   void remove(std::size_t at, Child& child);
   bool awaits_witnesses(const Uid& uid) const;

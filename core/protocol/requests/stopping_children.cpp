@@ -42,6 +42,12 @@ bool StoppingChildren::has_children_of(const std::string& parent) {
   return found != by_parent_.end() && has_running(found->second);
 }
 
+Uid StoppingChildren::blocker_of(const std::string& parent, bool is_durable) {
+  if (has_children_of(parent)) return by_parent_.at(parent).children.front();
+  const bool waits = is_durable && has_running(of_unknown_parent_) && is_recent(of_unknown_parent_);
+  return waits ? of_unknown_parent_.children.front() : Uid();
+}
+
 void StoppingChildren::tick() {
   if (ctx_.now < next_purge_) return;
   next_purge_ = ctx_.now + std::chrono::milliseconds(100);

@@ -32,11 +32,13 @@ class StoppingChildren {
   bool holds_back(const std::string& parent) {
     return has_children_of(parent) && is_recent(by_parent_.at(parent));
   }
-  /// The node of a durable parent cannot hold its worker back, which ends when a save finds the record
-  /// erased. So its stop also waits for children whose parent is unknown.
-  bool delays_stop(const std::string& parent, bool is_durable) {
-    return has_children_of(parent) ||
-           (is_durable && has_running(of_unknown_parent_) && is_recent(of_unknown_parent_));
+  /// A child that the stop of this parent has to wait for; none if there is none. The node of a durable
+  /// parent cannot hold its worker back, which ends when a save finds the record erased. So its stop also
+  /// waits for children whose parent is unknown, until next_deadline().
+  Uid blocker_of(const std::string& parent, bool is_durable);
+  Time next_deadline() const {
+    const bool waits = !of_unknown_parent_.children.empty() && is_recent(of_unknown_parent_);
+    return waits ? of_unknown_parent_.last_removal + ctx_.config.shutdown_timeout : kNever;
   }
 
  private:
