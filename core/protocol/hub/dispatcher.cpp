@@ -9,18 +9,6 @@ namespace processhub::protocol {
 
 namespace {
 
-/// A workflow that is blocked also tries again.
-void restart_entity(Parts& hub, const event::RestartChild& e) {
-  constexpr Duration kPatience = std::chrono::seconds(5);
-  auto restarted = hub.activations.restart(e.id);
-  if (!restarted || !hub.placement.facts().partitions().types().is_workflow(e.id))
-    return hub.ctx.emit(effect::CompleteVoid{e.token, std::move(restarted)});
-  hub.calls.call_entity(kRetryWorkflow, e.id, hub.ctx.now + kPatience,
-                        [&hub, token = e.token](const Result<Bytes>& answer) {
-                          hub.ctx.emit(effect::CompleteVoid{token, answer ? Result<void>() : answer.error()});
-                        });
-}
-
 using store::IsOneOf;
 
 /// Gives an answer of the store to the part that has asked for it.
@@ -123,14 +111,6 @@ void Dispatcher::on(event::WorkerFrozen& e) {
 
 void Dispatcher::on(event::Undelivered& e) {
   if (!hub_.topics.workers().on_undelivered(e)) hub_.supervisor.on(e);
-}
-
-void Dispatcher::on(event::RestartChild& e) {
-  if (hub_.requests.is_entity(e.id)) return restart_entity(hub_, e);
-  const auto* child = hub_.registry.winner(e.id);
-  if (child == nullptr || child->value->failed || !hub_.supervisor.restart(child->uid))
-    return hub_.requests.on(std::move(e));
-  hub_.restarts.add(child->uid, e.token, child->durable());
 }
 
 void Dispatcher::on(event::StoreAnswered& e) {

@@ -36,7 +36,7 @@ class Dispatcher {
   void on(event::StartChildren& e) { hub_.requests.on(std::move(e)); }
   void on(event::StopChildren& e) { hub_.requests.on(std::move(e)); }
   void on(event::UpdateMetadata& e) { hub_.requests.on(std::move(e)); }
-  void on(event::RestartChild& e);
+  void on(event::RestartChild& e) { hub_.requests.on(std::move(e)); }
   void on(event::MigrateChild& e) { hub_.requests.on(std::move(e)); }
   void on(event::JoinCluster& e) { hub_.membership.join(e); }
   void on(event::ResetClusterSize& e) {

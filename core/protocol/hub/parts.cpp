@@ -1,5 +1,6 @@
 #include "core/protocol/hub/parts.hpp"
 
+#include "core/api/system_messages.hpp"
 #include "core/protocol/cluster_options.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 
@@ -9,6 +10,26 @@ namespace {
 
 std::shared_ptr<StandingPool> shared_standings(const std::shared_ptr<SharedPools>& pools) {
   return pools ? std::shared_ptr<StandingPool>(pools, &pools->standings) : nullptr;
+}
+
+/// A workflow that is blocked also tries again.
+void restart_entity(Parts& hub, const std::string& id, Token token) {
+  constexpr Duration kPatience = std::chrono::seconds(5);
+  auto restarted = hub.activations.restart(id);
+  if (!restarted || !hub.placement.facts().partitions().types().is_workflow(id))
+    return hub.ctx.emit(effect::CompleteVoid{token, std::move(restarted)});
+  hub.calls.call_entity(kRetryWorkflow, id, hub.ctx.now + kPatience,
+                        [&hub, token](const Result<Bytes>& answer) {
+                          hub.ctx.emit(effect::CompleteVoid{token, answer ? Result<void>() : answer.error()});
+                        });
+}
+
+bool restart_here(Parts& hub, const std::string& id, Token token) {
+  if (hub.requests.is_entity(id)) return restart_entity(hub, id, token), true;
+  const auto* child = hub.registry.winner(id);
+  if (child == nullptr || child->value->failed || !hub.supervisor.restart(child->uid)) return false;
+  hub.restarts.add(child->uid, token, child->durable());
+  return true;
 }
 
 }  // namespace
@@ -38,7 +59,8 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       activations(ctx, registry, registry_sync, membership, supervisor, quarantine, quorum, placement,
                   durables.feed(), children),
       requests(ctx, registry, membership, registry_sync, owners, placement, durables, quarantine,
-               std::bind_front(&CallRouter::call_entity, &calls, kStopEntity)),
+               std::bind_front(&CallRouter::call_entity, &calls, kStopEntity),
+               std::bind_front(restart_here, std::ref(*this))),
       calls(ctx, registry, links, membership, supervisor, placement, durables.feed(), activations),
       data_path(ctx, links, calls),
       store_poll(ctx, registry, membership, placement, durables.feed(), activations, calls),

@@ -1,6 +1,10 @@
-// ChangeOperation: a change of a child's metadata, or the restart of a failed child. It is answered when
+// ChangeOperation: a change of a child's metadata, or its restart. It is answered when
 // enough nodes have the new value, and for a durable child the store. Loop thread.
 #pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
 
 #include "core/protocol/requests/operation.hpp"
 
@@ -8,19 +12,24 @@ namespace processhub::protocol {
 
 class ChangeOperation : public Operation {
  public:
-  /// The registry has the new value already.
-  ChangeOperation(RequestServices& hub, RequestId id, Token token, const Uid& uid)
-      : Operation(hub, id, token, hub.ctx.now + kChangeTimeout), uid_(uid) {}
-
-  /// Each sets the new value, and returns its child.
-  static Result<Uid> apply(RequestServices& hub, event::UpdateMetadata& update);
-  static Result<Uid> apply(RequestServices& hub, event::RestartChild& restart);
+  /// `metadata`: none for a restart.
+  ChangeOperation(RequestServices& hub, RequestId id, Token token, std::string child,
+                  std::optional<Metadata> metadata)
+      : Operation(hub, id, token, hub.ctx.now + kChangeTimeout),
+        child_(std::move(child)),
+        metadata_(std::move(metadata)) {}
 
   Progress advance(std::size_t& budget);
   void give_up(const Error& error) { hub_->ctx.emit(effect::CompleteVoid{token_, error}); }
 
  private:
-  Uid uid_;
+  Result<SpecValue> value_with_metadata();
+  Result<SpecValue> value_without_failure() const;
+  Progress begin();
+
+  std::string child_;
+  std::optional<Metadata> metadata_;
+  Uid uid_{};  ///< none: it has not begun
 };
 
 }  // namespace processhub::protocol

@@ -17,28 +17,37 @@ bool is_leaving(const Membership& membership, NodeId node) {
 
 }  // namespace
 
-Result<NodeId> MoveOperation::apply(RequestServices& hub, const event::MigrateChild& migrate,
-                                    const Child* child) {
-  if (hub.is_entity(migrate.id))
-    return {ErrorCode::invalid,
-            "'" + shortened(migrate.id) + "' is an entity, which runs where its key belongs"};
-  if (child == nullptr) return no_such_child(migrate.id);
-  if (child->value->failed) return {ErrorCode::invalid, "'" + migrate.id + "' is failed: restart it first"};
-  if (child->op != 0) return {ErrorCode::invalid, "'" + migrate.id + "' is being started, stopped or moved"};
-  auto target = hub.owners.target(migrate.node, *child);
-  if (!target) return target;
-  auto value = child->value->next(hub.ctx.self());
-  value.placement = *target;
-  hub.sync.set_value(child->uid, value);
-  return target;
+Result<NodeId> MoveOperation::find_target(const Child* child) const {
+  const auto& id = items_.id_of(0);
+  if (hub_->is_entity(id))
+    return {ErrorCode::invalid, "'" + shortened(id) + "' is an entity, which runs where its key belongs"};
+  if (child == nullptr) return no_such_child(id);
+  if (child->value->failed) return {ErrorCode::invalid, "'" + id + "' is failed: restart it first"};
+  if (child->op != 0) return {ErrorCode::invalid, "'" + id + "' is being started, stopped or moved"};
+  return hub_->owners.target(node_, *child);
 }
 
-MoveOperation::MoveOperation(RequestServices& hub, RequestId id, event::MigrateChild&& migrate, Child& child,
-                             NodeId target)
-    : Operation(hub, id, migrate.token, hub.ctx.now + migrate.timeout), target_(target) {
-  items_.bind(items_.add(std::move(migrate.id)), child.uid);
+/// While it waits for the child's start it reserves nothing, so that a later stop can end a start that hangs.
+Progress MoveOperation::begin() {
+  const auto& id = items_.id_of(0);
+  auto* child = hub_->registry.winner(id);
+  const bool awaits_start = child != nullptr && !is_by_itself_ && hub_->open.find_start(child->op) != nullptr;
+  if (awaits_turn(id) || awaits_start) {
+    if (is_late_)
+      return give_up(timeout_of("move", shortened(id), false, false, kEarlierRequest)), Progress::answered;
+    if (awaits_start) hub_->waits.await_child(id_, child->uid);
+    return Progress::waits;
+  }
+  const auto target = find_target(child);
+  if (!target) return give_up(target.error()), Progress::answered;
+  auto value = child->value->next(hub_->ctx.self());
+  value.placement = target_ = *target;
+  hub_->sync.set_value(child->uid, value);
+  if (is_by_itself_) return hub_->ctx.emit(effect::CompleteVoid{token_, {}}), Progress::answered;
+  items_.bind(0, child->uid);
   items_.recheck_all();
-  child.op = id;
+  child->op = id_;
+  return Progress::more;
 }
 
 std::optional<Result<void>> MoveOperation::outcome_of(const Child& child) const {
@@ -73,6 +82,7 @@ void MoveOperation::on_stopped_first(const Uid& /*uid*/) {
 }
 
 Progress MoveOperation::advance(std::size_t& budget) {
+  if (!target_) return begin();
   if (!is_late_) recheck(items_, budget);
   publish(false);
   const bool is_done = items_.open() == 0;

@@ -10,12 +10,12 @@ namespace processhub::protocol {
 
 class MoveOperation : public Operation {
  public:
-  /// The child's value names the target already.
-  MoveOperation(RequestServices& hub, RequestId id, event::MigrateChild&& migrate, Child& child,
-                NodeId target);
-
-  /// Sets the wish, and returns the target.
-  static Result<NodeId> apply(RequestServices& hub, const event::MigrateChild& migrate, const Child* child);
+  MoveOperation(RequestServices& hub, RequestId id, event::MigrateChild&& migrate)
+      : Operation(hub, id, migrate.token, hub.ctx.now + migrate.timeout),
+        node_(std::move(migrate.node)),
+        is_by_itself_(migrate.by_itself) {
+    items_.add(std::move(migrate.id));
+  }
 
   Progress advance(std::size_t& budget);
   void on_child_changed(const Child& child);
@@ -24,10 +24,14 @@ class MoveOperation : public Operation {
   void give_up(const Error& error) { hub_->ctx.emit(effect::CompleteVoid{token_, error}); }
 
  private:
+  Progress begin();
+  Result<NodeId> find_target(const Child* child) const;
   /// None: the move goes on.
   std::optional<Result<void>> outcome_of(const Child& child) const;
 
-  NodeId target_;
+  std::string node_;
+  bool is_by_itself_;  ///< the worker has asked; the move waits for its open requests
+  NodeId target_{};    ///< none: it has not begun
   ChildItems<ChildItem, ChildStopped> items_{};  ///< one
 };
 

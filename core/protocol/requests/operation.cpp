@@ -29,18 +29,26 @@ void Operation::publish(bool awaits_members) {
   if (awaits_members) confirmation_.await_members(hub_->ctx.now + 2 * hub_->ctx.config.heartbeat_interval);
 }
 
+bool Operation::awaits_turn(const std::string& id) {
+  const bool waits = hub_->order.is_behind(id_, id);
+  waits ? hub_->order.reserve(id_, id) : hub_->order.release(id_);
+  return waits;
+}
+
 bool Operation::is_durable(const Uid& uid) const {
   const auto* child = hub_->registry.find(uid);
   return child != nullptr && child->durable();
 }
 
-Error Operation::timeout_of(const char* verb, const std::string& id, bool is_done, bool needs_store) const {
+Error Operation::timeout_of(const char* verb, const std::string& id, bool is_done, bool needs_store,
+                            const std::string& wait) const {
   if (is_done)
     return {ErrorCode::timeout,
             "too few nodes confirmed the " + std::string(verb) + " of '" + id + "' in time"};
   const auto silence = needs_store ? hub_->durables.feed().silence() : std::string();
-  return {ErrorCode::timeout,
-          "'" + id + "' did not " + verb + " in time" + (silence.empty() ? "" : ", " + silence)};
+  return {ErrorCode::timeout, "'" + id + "' did not " + verb + " in time" +
+                                  (wait.empty() ? "" : ": it waited for " + wait) +
+                                  (silence.empty() ? "" : ", " + silence)};
 }
 
 Error no_such_child(const std::string& id) {

@@ -13,11 +13,12 @@
 #include "core/protocol/requests/child_items.hpp"
 #include "core/protocol/requests/confirmation.hpp"
 #include "core/protocol/requests/recent_stops.hpp"
-#include "core/protocol/requests/request_waits.hpp"
+#include "core/protocol/requests/request_order.hpp"
 #include "core/protocol/requests/stopping_children.hpp"
 
 namespace processhub::protocol {
 
+class StartOperation;
 class StopOperation;
 
 /// What a request does to the other open requests.
@@ -31,7 +32,8 @@ class OpenRequests {
   virtual void await_lookup(RequestId id) = 0;
   /// Notifies all requests that wait for the child.
   virtual void on_child_changed(Child& child) = 0;
-  /// Null: the request has ended, or is no stop.
+  /// Null: the request has ended, or is of another kind.
+  virtual StartOperation* find_start(RequestId id) = 0;
   virtual StopOperation* find_stop(RequestId id) = 0;
   /// A stop takes the child from the request that has it.
   virtual void on_stopped_first(const Child& child) = 0;
@@ -41,6 +43,8 @@ class OpenRequests {
 
 /// Takes the id, the deadline, and a function that gets the outcome.
 using StopEntity = std::function<void(const std::string&, Time, std::function<void(Result<Bytes>)>)>;
+/// Restarts an entity, or a child that runs on this node, and answers. False: the id is neither.
+using RestartHere = std::function<bool(const std::string&, Token)>;
 
 struct RequestServices {
   Context& ctx;
@@ -53,9 +57,11 @@ struct RequestServices {
   Quarantine& quarantine;
   OpenRequests& open;
   const StopEntity stop_entity;
+  const RestartHere restart_here;
   StoppingChildren stopping{ctx, registry, membership};
   RecentStops recent{durables.feed().has_store()};
   RequestWaits waits{};
+  RequestOrder order{waits};
   Acknowledged acknowledged{};  ///< as of this slice
 
   /// The id has the form of an entity's, and no child has it.
@@ -94,8 +100,11 @@ class Operation {
     });
   }
   bool is_durable(const Uid& uid) const;
+  /// For a request of one child. True: it has to wait for an earlier request.
+  bool awaits_turn(const std::string& id);
   /// `is_done`: only the confirmation is missing. `needs_store`: a silent store explains the delay.
-  Error timeout_of(const char* verb, const std::string& id, bool is_done, bool needs_store) const;
+  Error timeout_of(const char* verb, const std::string& id, bool is_done, bool needs_store,
+                   const std::string& wait = {}) const;
 
   RequestServices* hub_;
   RequestId id_;
@@ -105,6 +114,7 @@ class Operation {
   Confirmation confirmation_{};
 };
 
+inline constexpr const char* kEarlierRequest = "an earlier request";
 Error no_such_child(const std::string& id);
 Error stopped_before_it_ran();
 

@@ -7,14 +7,6 @@
 
 namespace processhub::protocol {
 
-void Requests::on(event::MigrateChild migrate) {
-  auto* child = hub_.registry.winner(migrate.id);
-  const auto target = MoveOperation::apply(hub_, migrate, child);
-  if (!target || migrate.by_itself)
-    return hub_.ctx.emit(effect::CompleteVoid{migrate.token, target ? Result<void>() : target.error()});
-  add<MoveOperation>(std::move(migrate), *child, *target);
-}
-
 void Requests::end_family(const std::string& id) {
   add<StopOperation>(event::submitted(0, request::Stop{event::Select::ids, {id}}), StopOrigin::finished,
                      false);
@@ -177,7 +169,9 @@ void Requests::advance(RequestId id, std::size_t& budget) {
   budget = std::min(budget, before - 1);
   hub_.waits.move_deadline(id, std::exchange(open.deadline, deadline), deadline);
   if (progress == Progress::more) hub_.waits.wake(id);
-  if (progress == Progress::answered) all_.erase(found);
+  if (progress != Progress::answered) return;
+  hub_.order.release(id);
+  all_.erase(found);
 }
 
 void Requests::tick() {
@@ -190,7 +184,10 @@ Time Requests::next_deadline() const {
 }
 
 void Requests::fail_all(const Error& error) {
-  for (auto& [id, open] : all_) visit([&](auto& operation) { operation.give_up(error); }, open.operation);
+  for (auto& [id, open] : all_) {
+    visit([&](auto& operation) { operation.give_up(error); }, open.operation);
+    hub_.order.release(id);
+  }
   all_.clear();
   hub_.waits = {};
 }

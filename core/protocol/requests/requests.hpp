@@ -19,15 +19,28 @@ class Requests final : public OpenRequests {
  public:
   Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
            OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine,
-           StopEntity stop_entity)
-      : hub_{context,   registry, membership, registry_sync, owners,
-             placement, durables, quarantine, *this,         std::move(stop_entity)} {}
+           StopEntity stop_entity, RestartHere restart_here)
+      : hub_{context,
+             registry,
+             membership,
+             registry_sync,
+             owners,
+             placement,
+             durables,
+             quarantine,
+             *this,
+             std::move(stop_entity),
+             std::move(restart_here)} {}
 
   void on(event::StartChildren start) { add<StartOperation>(std::move(start)); }
   void on(event::StopChildren stop) { add<StopOperation>(std::move(stop), StopOrigin::user, false); }
-  void on(event::UpdateMetadata update) { change(update); }
-  void on(event::RestartChild restart) { change(restart); }
-  void on(event::MigrateChild migrate);
+  void on(event::UpdateMetadata update) {
+    add<ChangeOperation>(update.token, std::move(update.id), std::move(update.metadata));
+  }
+  void on(event::RestartChild restart) {
+    add<ChangeOperation>(restart.token, std::move(restart.id), std::nullopt);
+  }
+  void on(event::MigrateChild migrate) { add<MoveOperation>(std::move(migrate)); }
   /// The child has ended for good: its descendants are stopped, then it is removed.
   void end_family(const std::string& id);
   /// The same for a child whose parent has crashed or is gone.
@@ -86,6 +99,7 @@ class Requests final : public OpenRequests {
   void await_lookup(RequestId id) override { lookups_.insert(id); }
   void follow(RequestId id, const Uid& uid) override { followers_[uid].insert(id); }
   void detach(RequestId id, const ChildItem& item) override;
+  StartOperation* find_start(RequestId id) override { return find<StartOperation>(id); }
   StopOperation* find_stop(RequestId id) override { return find<StopOperation>(id); }
   void on_stopped_first(const Child& child) override;
 
@@ -106,12 +120,6 @@ class Requests final : public OpenRequests {
   void with(RequestId id, Visit visitor) {
     if (const auto found = id == 0 ? all_.end() : all_.find(id); found != all_.end())
       visit(visitor, found->second.operation);
-  }
-  template <class Change>
-  void change(Change& request) {
-    const auto uid = ChangeOperation::apply(hub_, request);
-    if (!uid) return hub_.ctx.emit(effect::CompleteVoid{request.token, uid.error()});
-    add<ChangeOperation>(request.token, *uid);
   }
   void unfollow(RequestId id, const Uid& uid);
   RequestId promote_stop(const Uid& uid);

@@ -29,6 +29,7 @@ Progress StartOperation::advance(std::size_t& budget) {
   } else if (!has_begun_) {
     if (const auto progress = begin(budget); !has_begun_) return progress;
   }
+  hub_->order.release(id_);
   discard_specs();
   recheck(items_, budget);
   const auto is_new = [](const Item& item) { return item.uid && !item.followed; };
@@ -50,13 +51,19 @@ Progress StartOperation::begin(std::size_t& budget) {
     return Progress::answered;
   }
   if (checked_ < specs_.size()) return Progress::more;
-  if (awaits_load()) return Progress::waits;
+  if (awaits_load()) return block();
   ids_ = {};  // it refers to ids that are moved from now on
   announce(budget);
-  for (; budget > 0 && items_.size() < specs_.size() && !awaits_stop(); --budget) begin_item();
+  for (; budget > 0 && items_.size() < specs_.size() && !is_next_blocked(); --budget) begin_item();
   published_.emplace_back(items_.size(), hub_->sync.flush_specs());
   has_begun_ = items_.size() == specs_.size();
-  return budget > 0 ? Progress::waits : Progress::more;
+  return budget > 0 && !has_begun_ ? block() : Progress::more;
+}
+
+Progress StartOperation::block() {
+  hub_->order.reserve(
+      id_, items_.size(), specs_.size(), [this](std::size_t at) -> const auto& { return specs_[at].id; });
+  return Progress::waits;
 }
 
 Result<void> StartOperation::check_specs(std::size_t& budget) {
@@ -101,8 +108,8 @@ void StartOperation::announce(std::size_t budget) {
   if (!pre.ids.empty()) hub_->ctx.hook(std::move(pre));
 }
 
-/// An ensure must not take a child that is about to go. A restarted parent finds the ids of its family free.
-bool StartOperation::awaits_stop() {
+/// A child that is being stopped frees its id first. A restarted parent finds the ids of its family free.
+bool StartOperation::is_next_blocked() {
   const auto is_in_the_way = [this](const std::string& id, bool in_any_stop) {
     const auto* child = id.empty() ? nullptr : hub_->registry.winner(id);
     const auto* stop = child != nullptr ? hub_->open.find_stop(child->op) : nullptr;
@@ -111,7 +118,9 @@ bool StartOperation::awaits_stop() {
     return true;
   };
   const auto& spec = specs_[items_.size()];
-  return is_in_the_way(spec.id, options_.ensure) || is_in_the_way(spec.parent, false);
+  return hub_->order.is_behind(id_, spec.id) ||
+         (!spec.parent.empty() && hub_->order.is_behind(id_, spec.parent)) || is_in_the_way(spec.id, true) ||
+         is_in_the_way(spec.parent, false);
 }
 
 /// For the next spec.

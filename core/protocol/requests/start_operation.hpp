@@ -2,6 +2,7 @@
 // deadline it undoes the children that do not run yet. Loop thread.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -16,7 +17,11 @@ class StartOperation : public Operation {
   StartOperation(RequestServices& hub, RequestId id, event::StartChildren&& start);
 
   Progress advance(std::size_t& budget);
-  bool has_begun() const { return has_begun_; }
+  /// One of the specs that have no item yet.
+  template <class Accepts>
+  bool has_spec(Accepts accepts) const {
+    return std::any_of(specs_.begin() + static_cast<std::ptrdiff_t>(items_.size()), specs_.end(), accepts);
+  }
   void on_child_changed(const Child& child);
   /// The owner could not start the child. False: this request does not wait for it.
   bool on_start_failed(const Child& child, const std::string& why);
@@ -37,7 +42,8 @@ class StartOperation : public Operation {
   Result<void> check_specs(std::size_t& budget);
   bool awaits_load();
   void announce(std::size_t budget);
-  bool awaits_stop();
+  Progress block();
+  bool is_next_blocked();
   std::size_t add_item();
   void begin_item();
   void create(std::size_t at, ChildSpec&& spec);

@@ -5,7 +5,9 @@
 
 #include "core/api/outcomes.hpp"
 #include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/protocol/published.hpp"
+#include "core/protocol/requests/start_operation.hpp"
 
 namespace processhub::protocol {
 
@@ -45,11 +47,12 @@ Progress StopOperation::advance(std::size_t& budget) {
     publish(false);
     if (!time_out(budget)) return Progress::more;
   } else if (!has_begun_) {
-    begin(budget);
+    const bool goes_on = begin(budget);
     check_removed_children();
     remove_ready();
-    if (!has_begun_) return Progress::more;
+    if (!has_begun_) return goes_on ? Progress::more : Progress::waits;
   }
+  hub_->order.release(id_);
   seen_ = {};
   // To free a million ids would hold up the loop.
   if (auto ids = std::exchange(ids_, {}); ids.size() > kSlice)
@@ -79,23 +82,45 @@ void StopOperation::begin_with(Child& child) {
   has_begun_ = true;
 }
 
-void StopOperation::begin(std::size_t& budget) {
+bool StopOperation::begin(std::size_t& budget) {
   gather_family(budget);
-  if (family_.is_searching()) return;
+  if (family_.is_searching()) return true;
   if (select_ == event::Select::ids) return select_ids(budget);
-  select_ == event::Select::parent ? select_children_of(ids_.front(), budget)
-                                   : select_matching(ids_.front(), budget);
+  if (awaits_earlier_start()) return hub_->order.reserve_all(id_), false;
+  select_ == event::Select::parent ? select_children_of(ids_.front(), budget) : select_matching(budget);
+  return true;
 }
 
-void StopOperation::select_ids(std::size_t& budget) {
-  const bool is_complete = in_slices(next_, ids_.size(), budget, [this](std::size_t at) {
-    if (const auto soon = at + kPrefetchAhead; soon < ids_.size()) {
+/// Only a user's stop waits for earlier requests, because those may be waiting for the others.
+bool StopOperation::select_ids(std::size_t& budget) {
+  for (; budget > 0 && next_ < ids_.size(); --budget, ++next_) {
+    if (const auto soon = next_ + kPrefetchAhead; soon < ids_.size()) {
       seen_.prefetch(ids_[soon]);
       hub_->registry.expect(ids_[soon]);
     }
-    if (seen_.insert(ids_[at])) select(ids_[at]);
+    if (is_by_user() && hub_->order.is_behind(id_, ids_[next_])) {
+      hub_->order.reserve(
+          id_, next_, ids_.size(), [this](std::size_t at) -> const auto& { return ids_[at]; });
+      return family_.is_searching();
+    }
+    if (seen_.insert(ids_[next_])) select(ids_[next_]);
+  }
+  has_begun_ = next_ == ids_.size() && !family_.is_searching();
+  return true;
+}
+
+bool StopOperation::matches(const std::string& id, const ChildSpec& kind) const {
+  const auto& key = ids_.front();
+  return select_ == event::Select::prefix ? id.starts_with(key)
+                                          : key == (select_ == event::Select::tag ? kind.tag : kind.parent);
+}
+
+bool StopOperation::awaits_earlier_start() {
+  return hub_->order.is_behind_any(id_, [this](RequestId earlier) {
+    const auto* start = hub_->open.find_start(earlier);
+    return start != nullptr &&
+           start->has_spec([this](const ChildSpec& spec) { return matches(spec.id, spec); });
   });
-  has_begun_ = is_complete && !family_.is_searching();
 }
 
 void StopOperation::select_children_of(const std::string& parent, std::size_t& budget) {
@@ -113,13 +138,12 @@ void StopOperation::select_children_of(const std::string& parent, std::size_t& b
   has_begun_ = slots.empty() && budget > 0 && !family_.is_searching();
 }
 
-void StopOperation::select_matching(const std::string& key, std::size_t& budget) {
+void StopOperation::select_matching(std::size_t& budget) {
   const bool is_complete = in_slices(next_, hub_->registry.slot_end(), budget, [&](std::size_t slot) {
     const auto* child = hub_->registry.at(static_cast<Slot>(slot));
     if (child == nullptr || !child->spec || child->is_entity()) return;
     const auto& spec = child->spec->spec;
-    if (select_ == event::Select::prefix ? spec.id.starts_with(key) : spec.kind->tag == key)
-      select(std::string(spec.id));
+    if (matches(spec.id, *spec.kind)) select(std::string(spec.id));
   });
   has_begun_ = is_complete && !family_.is_searching();
 }
@@ -350,6 +374,23 @@ void StopOperation::on_looked_for() {
 
 // -- the end
 
+std::string StopOperation::wait_of(std::size_t at) const {
+  const auto& item = items_[at];
+  if (!item.uid && item.wait == StopWait::descendants)
+    return hub_->order.has_reserved(id_) ? kEarlierRequest : "";
+  const auto* child = hub_->registry.find(item.uid);
+  const auto* remover = child != nullptr && item.followed ? hub_->open.find_stop(child->op) : nullptr;
+  if (remover != nullptr && child->spec) return remover->wait_of(remover->items_.find(item.uid));
+  std::vector<std::string> nodes;
+  if (item.wait == StopWait::witnesses)
+    for (const auto node : witnesses_)
+      if (!hub_->has_reported(node, confirmation_.publication())) nodes.emplace_back(node.name());
+  if (item.wait == StopWait::workers && child != nullptr)
+    for (const auto& e : child->entries())
+      if (e.listed() && hub_->membership.is_up(e.node)) nodes.emplace_back(e.node.name());
+  return wait_text(item.wait) + (nodes.empty() ? "" : " (" + listed(nodes, std::identity()) + ")");
+}
+
 bool StopOperation::time_out(std::size_t& budget) {
   if (!has_begun_ && select_ == event::Select::ids)
     in_slices(next_, ids_.size(), budget, [this](std::size_t at) { items_.add(ids_[at]); });
@@ -362,7 +403,7 @@ bool StopOperation::time_out(std::size_t& budget) {
     const auto& item = items_[at];
     const bool needs_store =
         !item.uid || hub_->durables.erasures().is_erasing(item.uid) || is_durable(item.uid);
-    items_.fail(at, timeout_of("stop", items_.id_of(at), item.done, needs_store));
+    items_.fail(at, timeout_of("stop", items_.id_of(at), item.done, needs_store, wait_of(at)));
   });
 }
 

@@ -50,10 +50,13 @@ class StopOperation : public Operation {
   };
 
   bool is_by_user() const { return origin_ == StopOrigin::user; }
-  void begin(std::size_t& budget);
-  void select_ids(std::size_t& budget);
+  /// False: it waits for an earlier request.
+  bool begin(std::size_t& budget);
+  bool select_ids(std::size_t& budget);
+  bool matches(const std::string& id, const ChildSpec& kind) const;
+  bool awaits_earlier_start();
   void select_children_of(const std::string& parent, std::size_t& budget);
-  void select_matching(const std::string& key, std::size_t& budget);
+  void select_matching(std::size_t& budget);
   void select(const std::string& id);
   void stop_entity(const std::string& id);
   std::size_t add(Child& child);
@@ -76,6 +79,7 @@ class StopOperation : public Operation {
   void check(std::size_t at, const Child& child);
   void set_wait(std::size_t at, const StopFacts& facts);
   void end_item(std::size_t at);
+  std::string wait_of(std::size_t at) const;
   bool time_out(std::size_t& budget);
   void answer();
 

@@ -1,6 +1,8 @@
 // The waits of one child in a stop, as pure functions. docs/internals/children.md has the diagram.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 
 namespace processhub::protocol {
@@ -42,6 +44,19 @@ constexpr StopWait next_wait(const StopFacts& facts) {
 constexpr bool may_follow(StopWait before, StopWait after) {
   return before != StopWait::none &&
          (before <= after || (before <= StopWait::witnesses && after >= StopWait::workers));
+}
+
+/// For a timeout: "it waited for ...".
+constexpr const char* wait_text(StopWait wait) {
+  constexpr std::array kTexts{"its descendants to stop",
+                              "its children that were removed earlier to stop",
+                              "its worker to end",
+                              "the store to erase it",
+                              "a node that may be starting it",
+                              "the store to erase an earlier child with this id",
+                              "a poll of the store",
+                              ""};
+  return kTexts.at(static_cast<std::size_t>(wait));
 }
 
 }  // namespace processhub::protocol
