@@ -11,7 +11,7 @@ namespace processhub::protocol {
 void Durables::tick() {
   if (!feed_.has_store()) return;
   feed_.poll_if_due();
-  edits_.store_missed_edits();
+  edits_.store_edits_of_others();
   erasures_.erase_without_worker();
   feed_.check_reach();
 }

@@ -59,32 +59,27 @@ bool MetadataWrites::may_lack_store(NodeId writer) const {
   return found == membership_.members().end() || !found->second.record.types || feed_.lacks_store(writer);
 }
 
-void MetadataWrites::store_edits_of(NodeId member, const SpecDelta& delta) {
-  if (!feed_.has_store() || delta.values.empty() || !feed_.lacks_store(member)) return;
-  for (const auto& [uid, value] : delta.values)
-    if (const auto* child = find_owned(registry_, uid, ctx_.self());
-        child != nullptr && value.noted.writer == member)
-      store_edit_for_writer(*child, ctx_.now);
-}
-
-void MetadataWrites::store_edit_for_writer(const Child& child, Time asked_at) {
-  const std::pair edit(child.value->noted.version, child.value->noted.writer);
-  if (std::exchange(stored_for_others_[child.uid], edit) != edit) store_edit(child, asked_at);
-}
-
-/// An edit may also come with a pull, or before this node owns the child.
+/// The age of an edit that comes with a pull, or before this node owns the child, is unknown. So it yields to
+/// a later version in the store.
 void MetadataWrites::on_child_changed(const Child& child) {
   if (feed_.has_store() && child.spec && child.value->noted.metadata && child.durable() &&
       may_lack_store(child.value->noted.writer))
-    to_check_.insert(child.uid);
+    to_check_.try_emplace(child.uid, Time::min());
 }
 
-/// Their age is unknown, so they yield to a later version in the store.
-void MetadataWrites::store_missed_edits() {
-  for (const auto& uid : std::exchange(to_check_, {}))
-    if (const auto* child = find_owned(registry_, uid, ctx_.self());
-        child != nullptr && may_lack_store(child->value->noted.writer))
-      store_edit_for_writer(*child, Time::min());
+void MetadataWrites::on_published(NodeId member, const SpecDelta& delta) {
+  if (!feed_.has_store() || delta.values.empty() || !feed_.lacks_store(member)) return;
+  for (const auto& [uid, value] : delta.values)
+    if (value.noted.writer == member) to_check_[uid] = ctx_.now;
+}
+
+void MetadataWrites::store_edits_of_others() {
+  for (const auto& [uid, made_at] : std::exchange(to_check_, {})) {
+    const auto* child = find_owned(registry_, uid, ctx_.self());
+    if (child == nullptr || !may_lack_store(child->value->noted.writer)) continue;
+    const std::pair edit(child->value->noted.version, child->value->noted.writer);
+    if (std::exchange(stored_for_others_[uid], edit) != edit) store_edit(*child, made_at);
+  }
 }
 
 }  // namespace processhub::protocol

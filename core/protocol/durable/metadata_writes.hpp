@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "core/protocol/durable/change_feed.hpp"
@@ -39,18 +38,17 @@ class MetadataWrites {
   bool is_editing(const Uid& uid) const { return unanswered_.contains(uid); }
   void on(const store::Edit& edit, const store::Edit::Answer& answer);
 
-  /// A member without a store cannot write its edits, so each child's first owner does. It is called after
-  /// the registry has applied the publication.
-  void store_edits_of(NodeId member, const SpecDelta& delta);
+  /// A member without a store cannot write its edits, so each child's first owner does.
   void on_child_changed(const Child& child);
+  /// After the registry has applied the member's publication: its edits are fresh.
+  void on_published(NodeId member, const SpecDelta& delta);
   void on_going(const Child& child) { stored_for_others_.erase(child.uid); }
   bool has_work() const { return !to_check_.empty(); }
-  void store_missed_edits();
+  void store_edits_of_others();
 
  private:
   bool may_lack_store(NodeId writer) const;
   void store_edit(const Child& child, Time asked_at);
-  void store_edit_for_writer(const Child& child, Time asked_at);
 
   Context& ctx_;
   Registry& registry_;
@@ -59,7 +57,7 @@ class MetadataWrites {
   const ChangeFeed& feed_;
   DurableEvents& events_;
   std::multimap<Uid, Time> unanswered_{};  ///< when each edit was asked for
-  std::set<Uid> to_check_{};               ///< edits that a member without a store may have made
+  std::map<Uid, Time> to_check_{};         ///< edits of members without a store, and when they were made
   std::map<Uid, std::pair<std::uint64_t, NodeId>> stored_for_others_{};  ///< the last version and its writer
 };
 

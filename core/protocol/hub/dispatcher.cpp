@@ -139,7 +139,7 @@ void Dispatcher::on(event::AdminAnswered& e) {
 void Dispatcher::on(NodeId from, SpecDelta& m) {
   for (auto& mark : m.crashes) hub_.quarantine.merge(std::move(mark), from);
   hub_.registry_sync.on(from, m);
-  hub_.durables.edits().store_edits_of(from, m);
+  hub_.durables.edits().on_published(from, m);
   hub_.quarantine.apply();
 }
 
