@@ -58,6 +58,8 @@ class WorkerCursors {
   std::vector<Uid> kept_places() const;
   /// The child now belongs on that node, which may be this one.
   void redirect(const Uid& uid, NodeId node);
+  /// The child comes with a state, and its cursor will follow.
+  void on_preparing(const Uid& uid);
   void on(NodeId from, TopicPlace&& message);
   bool has_places_to_tell() const { return !leaving_.empty() || !have_left_.empty(); }
   /// Their parts wait for the link, or the children have moved on before their places came here.

@@ -104,6 +104,12 @@ void WorkerCursors::purge() {
 
 // -- at the new node
 
+/// A cursor that an earlier instance has left here does not fit that state, which may have had its
+/// publications.
+void WorkerCursors::on_preparing(const Uid& uid) {
+  if (keeps_place_of(uid)) erase(*find(uid));
+}
+
 /// Should no place come, it goes on with what has come here from now on.
 void WorkerCursors::await_place(Subscription& subscription, Duration patience) {
   if (!std::exchange(subscription.is_behind, true)) receiver_.raise(subscription.cursor.had());
