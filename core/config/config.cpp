@@ -19,8 +19,9 @@ Result<HubConfig> only_hub(Result<config::NodeDraft> draft) {
     return {ErrorCode::invalid, path + ": expected one hub, not " + std::to_string(node->hubs.size())};
   }
   if (!node->plugins.empty()) {
-    return {ErrorCode::invalid,
-            path + ": plugin: hubd loads plugins; a program registers its own worker types"};
+    return {ErrorCode::invalid, path +
+                                    ": plugin: hubd loads plugins; a program registers its own worker types, "
+                                    "or reads this file with NodeConfig::from_file"};
   }
   if (!node->metrics.empty() || node->log_json || !node->log_file.empty())
     return {ErrorCode::invalid, path + ": metrics, log_json and log_file are options of hubd"};

@@ -13,6 +13,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <system_error>
+#include <vector>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub::runtime {
 
@@ -56,7 +59,7 @@ void take_those_of_the_program() {
   ::pthread_sigmask(SIG_SETMASK, &now, nullptr);
 }
 
-/// The thread that waits for a signal.
+/// One of the threads that wait for a signal.
 std::atomic<pid_t> waiting_thread{0};
 
 /// Runs on any other thread. If nobody waits, which is so in a forked process, too, it is as without us.
@@ -70,7 +73,8 @@ void pass_on(int signal) {
 }
 
 /// Reads SIGTERM and SIGINT as file events; they stay blocked for this thread while it lives. Other threads
-/// pass them on where they would end the process.
+/// pass them on where they would end the process. Only one thread can take a signal, so it notifies all that
+/// wait.
 class TerminationSignals {
  public:
   TerminationSignals() {
@@ -79,25 +83,58 @@ class TerminationSignals {
     for (const int signal : kSignals) ::sigaddset(&wanted, signal);
     ::pthread_sigmask(SIG_BLOCK, &wanted, &before_);
     fd_ = checked(::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK), "signalfd");
-    waiting_thread = static_cast<pid_t>(::syscall(SYS_gettid));
+    auto& all = waiters();
+    const LockGuard lock(all.mutex);
+    all.threads.push_back(this);
+    waiting_thread = thread_;
     for (const int signal : kSignals) replace(signal, SIG_DFL, pass_on);
   }
   ~TerminationSignals() {
-    for (const int signal : kSignals) replace(signal, pass_on, SIG_DFL);
+    auto& all = waiters();
+    {
+      const LockGuard lock(all.mutex);
+      std::erase(all.threads, this);
+      if (all.threads.empty()) {
+        for (const int signal : kSignals) replace(signal, pass_on, SIG_DFL);
+      } else {
+        waiting_thread = all.threads.back()->thread_;
+      }
+    }
     ::close(fd_);
     ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
   }
   TerminationSignals(const TerminationSignals&) = delete;
   TerminationSignals& operator=(const TerminationSignals&) = delete;
   int fd() const { return fd_; }
+  /// It is readable when another thread has taken a signal.
+  int notified_fd() const { return notified_.fd(); }
+  static std::size_t count() {
+    auto& all = waiters();
+    const LockGuard lock(all.mutex);
+    return all.threads.size();
+  }
   bool take() const {
     signalfd_siginfo info{};
-    return ::read(fd_, &info, sizeof info) == static_cast<ssize_t>(sizeof info);
+    if (::read(fd_, &info, sizeof info) != static_cast<ssize_t>(sizeof info)) return false;
+    auto& all = waiters();
+    const LockGuard lock(all.mutex);
+    for (auto* one : all.threads) one->notified_.ring();
+    return true;
   }
 
  private:
   using Handler = void (*)(int);
   static constexpr std::array<int, 2> kSignals{SIGTERM, SIGINT};
+
+  struct Waiters {
+    Mutex mutex;
+    std::vector<TerminationSignals*> threads PH_GUARDED_BY(mutex);
+  };
+  /// Never destroyed, because a thread may still wait while the process exits.
+  static Waiters& waiters() {
+    static auto& all = *new Waiters;
+    return all;
+  }
 
   /// Any other handler is the program's own.
   static void replace(int signal, Handler old, Handler next) {
@@ -109,6 +146,8 @@ class TerminationSignals {
     ::sigaction(signal, &action, nullptr);
   }
 
+  const pid_t thread_ = static_cast<pid_t>(::syscall(SYS_gettid));
+  Bell notified_;
   sigset_t before_{};
   int fd_ = -1;
 };
@@ -153,14 +192,18 @@ bool is_termination_pending() {
   return ::sigismember(&pending, SIGTERM) == 1 || ::sigismember(&pending, SIGINT) == 1;
 }
 
+std::size_t termination_waiters() { return TerminationSignals::count(); }
+
 bool wait_for_termination_signal(const Bell& bell) {
-  const TerminationSignals signals;
-  std::array<pollfd, 2> fds{{{signals.fd(), POLLIN, 0}, {bell.fd(), POLLIN, 0}}};
+  TerminationSignals signals;
+  std::array<pollfd, 3> fds{
+      {{signals.fd(), POLLIN, 0}, {bell.fd(), POLLIN, 0}, {signals.notified_fd(), POLLIN, 0}}};
   for (;;) {
     if (::poll(fds.data(), fds.size(), -1) < 0 && errno != EINTR) {
       throw std::system_error(errno, std::generic_category(), "poll");
     }
     if ((fds[0].revents & POLLIN) != 0 && signals.take()) return true;
+    if ((fds[2].revents & POLLIN) != 0) return true;
     if ((fds[1].revents & POLLIN) != 0) return false;
   }
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <csignal>
+#include <cstddef>
 
 #include "core/base/unique_fd.hpp"
 
@@ -53,5 +54,7 @@ bool is_termination_pending();
 /// Blocks until the process gets SIGTERM or SIGINT (true) or the bell rings (false), whichever thread gets
 /// it. A handler of the program's own stays: it may get the signal first, on another thread.
 bool wait_for_termination_signal(const Bell& bell);
+/// How many threads are in that function.
+std::size_t termination_waiters();
 
 }  // namespace processhub::runtime

@@ -4,6 +4,7 @@
 #include <csignal>
 #include <mutex>
 
+#include "core/runtime/operate/signals.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
 
 namespace processhub::hub_test::hub_life_test {
@@ -143,6 +144,24 @@ TEST_CASE("hub: SIGTERM ends wait_for_signal, which stops the hub") {
   REQUIRE(raise(SIGTERM) == 0);
   hub.wait_for_signal();
   CHECK(hub.cast("c1", Get{}).error().code == ErrorCode::stopped);
+  REQUIRE(pthread_sigmask(SIG_UNBLOCK, &term, nullptr) == 0);
+}
+
+TEST_CASE("hub: one SIGTERM ends the wait of every hub") {
+  sigset_t term{};
+  sigemptyset(&term);
+  sigaddset(&term, SIGTERM);
+  REQUIRE(pthread_sigmask(SIG_BLOCK, &term, nullptr) == 0);
+  std::array hubs{start(), start()};
+  std::array threads{std::thread([&] { hubs[0].wait_for_signal(); }),
+                     std::thread([&] { hubs[1].wait_for_signal(); })};
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (runtime::termination_waiters() < 2 && std::chrono::steady_clock::now() < deadline)
+    std::this_thread::yield();
+  REQUIRE(pthread_kill(threads[0].native_handle(), SIGTERM) ==
+          0);  // NOLINT(bugprone-bad-signal-to-kill-thread): it is blocked
+  for (auto& thread : threads) thread.join();
+  for (auto& hub : hubs) CHECK(hub.cast("c1", Get{}).error().code == ErrorCode::stopped);
   REQUIRE(pthread_sigmask(SIG_UNBLOCK, &term, nullptr) == 0);
 }
 
