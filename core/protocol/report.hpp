@@ -123,10 +123,22 @@ struct SomeIds {
   }
 };
 
-/// Static children that run otherwise than the files of the nodes say, as far as this node is to mend it.
+/// A section of this node's file that differs from its child.
+struct DifferingSection {
+  std::string id{};
+  std::uint64_t hash = 0;
+  std::uint32_t declarers = 0;  ///< how many nodes have a section with this id
+};
+
+/// Static children that differ from the config files.
 struct FileChanges {
-  SomeIds changed{};  ///< start anew as the file says
-  SomeIds removed{};  ///< no file has them any more
+  static constexpr std::size_t kMostSections = 100;
+
+  // Each child is listed by the one node that has to act.
+  SomeIds changed{};                         ///< they restart with the spec of the file
+  SomeIds removed{};                         ///< no file has them any more
+  SomeIds absent{};                          ///< only the file of an absent node may have them
+  std::vector<DifferingSection> sections{};  ///< the first ones; by these a tool compares the nodes' files
 
   std::uint64_t count() const { return changed.count + removed.count; }
 };

@@ -164,7 +164,7 @@ void ChildWiring::on_looked_for(const std::vector<std::string>& ids) {
 }
 
 void ChildWiring::remove_child(Child& child, Removal cause) {
-  if (child.spec) hub_.statics.on_removed(child.spec->spec.id);
+  if (child.spec) hub_.statics.on_removed(*child.spec);
   hub_.registry_sync.remove_spec(child.uid, cause);
 }
 

@@ -162,7 +162,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.store_poll.list(out->concerns);
   hub.topics.gaps().list(out->concerns);
   out->entities = report_entities(hub);
-  StaticChildren::list(out->file_changes, out->concerns);
+  hub.statics.list(out->concerns);
   if (!child.empty()) out->child = report_child(hub, child);
   return out;
 }

@@ -37,7 +37,8 @@ class OpenRequests {
   virtual StopOperation* find_stop(RequestId id) = 0;
   /// A stop takes the child from the request that has it.
   virtual void on_stopped_first(const Child& child) = 0;
-  /// Adds a checked spec to the registry. Null if no node may own it; then the spec is not moved from.
+  /// Adds a checked spec to the registry. `id` is 0 for a section of a config file. Null if no node may own
+  /// it; then the spec is not moved from.
   virtual Child* create(ChildSpec&& spec, RequestId id, bool here) = 0;
 };
 

@@ -39,12 +39,14 @@ Child* Requests::create(ChildSpec&& spec, RequestId id, bool here) {
   const auto owners = here ? std::span(&self, 1) : hub_.owners.find_new(spec);
   if (owners.empty()) return nullptr;
   const auto uid = new_uid();
+  const bool is_static = id == 0 && !spec.durable;
   const auto* parent = spec.parent.empty() ? nullptr : hub_.registry.winner(spec.parent);
   hub_.sync.add_spec(counted(SpecRecord{uid,
                                         SharedSpec(std::move(spec)),
                                         {owners.begin(), owners.end()},
                                         0,
-                                        parent != nullptr ? parent->uid.hash() : 0}));
+                                        parent != nullptr ? parent->uid.hash() : 0,
+                                        is_static}));
   auto* child = hub_.registry.find(uid);
   if (child != nullptr) child->op = id;
   return child;

@@ -1,6 +1,7 @@
 #include "core/protocol/requests/static_children.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -10,13 +11,6 @@
 namespace processhub::protocol {
 
 namespace {
-
-std::uint64_t spec_hash(const ChildSpec& spec) {
-  Bytes bytes;
-  Writer w(bytes);
-  put(w, SharedSpec(spec));
-  return hash64(bytes);
-}
 
 std::uint64_t value_hash(const StaticValue& v) {
   return (hash64(v.id) ^ v.spec_hash) * 0x9E3779B97F4A7C15ULL + (v.version << 1 | (v.stopped ? 1 : 0)) +
@@ -84,7 +78,7 @@ void StaticChildren::on_restored() {
       set(id, theirs->second.spec_hash, false);
     else if (!value.stopped && !child->durable() && !somebody_declares(id) &&
              !membership_.members().contains(value.writer))
-      set(id, 0, true);  // it was started by hand
+      set(id, kApplied, true);  // it was started by hand
   }
 }
 
@@ -96,7 +90,8 @@ std::vector<StaticValue> StaticChildren::values_after(const std::string& id, std
 }
 
 void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped) {
-  StaticValue v{id, hash, stopped, 1, ctx_.self()};
+  StaticValue v{id, hash, stopped, stopped ? 2U : 1U,
+                ctx_.self()};  // a stop beats the first start on any node
   const auto known = values_.find(id);
   if (known != values_.end()) v.version = known->second.version + 1;
   const auto* child = registry_.winner(id);
@@ -117,20 +112,30 @@ const ChildSpec* StaticChildren::section_of(std::string_view id) const {
   return spec == all.end() ? nullptr : &*spec;
 }
 
-void StaticChildren::on_stopped(std::string_view id) {
-  if (values_.contains(id)) return on_removed(id);
-  if (const auto* spec = section_of(id)) set(spec->id, spec_hash(*spec), true);
+const StaticValue* StaticChildren::value_of(std::string_view id) const {
+  const auto found = values_.find(id);
+  return found != values_.end() ? &found->second : nullptr;
 }
 
-void StaticChildren::on_removed(std::string_view id) {
-  auto it = values_.find(id);
-  if (it != values_.end()) {
-    if (!it->second.stopped) set(it->first, it->second.spec_hash, true);
+void StaticChildren::on_stopped(std::string_view id) {
+  if (const auto* value = value_of(id)) {
+    if (!value->stopped) set(value->id, value->spec_hash, true);
+  } else if (const auto* spec = section_of(id)) {
+    set(spec->id, spec_hash(*spec), true);
+  }
+}
+
+void StaticChildren::on_removed(const SpecRecord& child) {
+  const auto& id = child.spec.id;
+  const auto* value = value_of(id);
+  if (child.is_static && (value == nullptr || value->stopped || value->spec_hash != kApplied)) {
+    if (value == nullptr || !is_revived(child, *value)) set(id, spec_hash(child.spec), true);
     return;
   }
-  // A durable one that has outlived all nodes can be stopped before the files have been looked at.
-  if (const auto* spec = section_of(id); spec != nullptr && spec->durable)
-    set(spec->id, spec_hash(*spec), true);
+  // A durable child that has outlived all nodes can be stopped before the files have been compared.
+  if (const auto* spec = value == nullptr ? section_of(id) : nullptr;
+      value != nullptr || (spec != nullptr && spec->durable))
+    on_stopped(id);
 }
 
 bool StaticChildren::is_wanted(std::string_view id) const {
@@ -191,73 +196,78 @@ bool StaticChildren::is_first_node() const {
                      [&](NodeId peer) { return ctx_.self().name() < peer.name(); });
 }
 
-/// The child of this id, which lives, is durable and could not go on from its state with this spec.
-bool StaticChildren::is_of_another_kind(const ChildSpec& spec) const {
-  const auto* child = registry_.winner(spec.id);
-  return child->durable() && (!spec.durable || child->spec->spec.kind->type != spec.type);
-}
-
 bool StaticChildren::runs_otherwise(std::size_t index) const {
   const auto& spec = ctx_.config.static_children[index];
-  if (registry_.winner(spec.id) == nullptr) return false;
-  const auto known = values_.find(spec.id);
-  const bool same =
-      known == values_.end() || known->second.stopped || known->second.spec_hash == spec_hashes_[index];
-  // One that has outlived all nodes has no value that would tell.
-  return (!same || is_of_another_kind(spec)) && ours_to_start(spec.id);
+  const auto* child = registry_.winner(spec.id);
+  return child != nullptr && differs(*child->spec, spec, spec_hashes_[index], value_of(spec.id));
 }
 
-/// Only once the node whose file had it is back without it: one that is away may still have it.
-bool StaticChildren::runs_without_file(const StaticValue& value) const {
+/// A section counts as removed only when a node whose file had it is back without it, and none is absent.
+StaticChildren::Section StaticChildren::section_behind(const StaticValue& value,
+                                                       const FormerDeclarers& former) const {
   const auto* child = registry_.winner(value.id);
-  if (value.stopped || child == nullptr || somebody_declares(value.id)) return false;
-  if (from_file_.contains(value.id) && !registry_.restored_seen().contains(child->uid)) return false;
+  if (child == nullptr || is_started_by_hand(*child->spec, &value) || somebody_declares(value.id))
+    return Section::irrelevant;
+  if (from_file_.contains(value.id) && !registry_.restored_seen().contains(child->uid))
+    return Section::irrelevant;
+  if (former.is_absent(hash64(value.id))) return Section::absent;
+  if (value.spec_hash == kSectionRemoved && !value.stopped) return Section::removed;
+  if (former.is_replaced(hash64(value.id)))
+    return value.stopped || value.spec_hash != kApplied ? Section::replaced : Section::removed;
+  if (value.stopped) return Section::absent;  // its writer has only stopped an earlier child
   const auto name = value.writer.name();
   bool may_return = false;
   for (const auto& [node, member] : membership_.members()) {
     if (node.name() != name) continue;
-    if (membership_.is_up(node)) return is_first_node();
+    if (membership_.is_up(node)) return Section::removed;
     may_return = may_return || !membership_.has_left(node);
   }
-  return name == ctx_.self().name() ? is_first_node()
-                                    : !may_return && std::ranges::count(former_names_, name) != 0;
+  const bool is_back =
+      name == ctx_.self().name() || (!may_return && std::ranges::count(former_names_, name) != 0);
+  return is_back ? Section::removed : Section::absent;
 }
 
 template <class InFile, class WithoutFile>
 bool StaticChildren::go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file) {
-  for (; count > 0 && pass.next < spec_hashes_.size(); --count) in_file(pass.next++);
-  if (pass.next < spec_hashes_.size()) return false;
-  if (!is_first_node() && former_names_.empty()) return true;
+  if (!in_slices(pass.next, spec_hashes_.size(), count, in_file)) return false;
+  const FormerDeclarers former(membership_.members(), ctx_.self(), membership_.own_address(),
+                               !ctx_.config.follow_files);
+  if (!is_first_node() && former_names_.empty() && !former.any_replaced()) return true;
   auto it = values_.upper_bound(pass.last_value);
   for (; count > 0 && it != values_.end(); --count, ++it) {
-    if (runs_without_file(it->second)) without_file(it->first);
+    without_file(it->second, section_behind(it->second, former));
     pass.last_value = it->first;
   }
   return it == values_.end();
 }
 
-void StaticChildren::list(const FileChanges& found, std::vector<Concern>& out) {
-  if (found.count() == 0) return;
+void StaticChildren::list(std::vector<Concern>& out) const {
   const auto named = [](const SomeIds& ids) {
     return children_text(ids.count) + " ('" + ids.first.front() + "'" + (ids.count > 1 ? ", ...)" : ")");
   };
   std::string text;
-  if (found.changed.count > 0)
-    text = "the spec of " + named(found.changed) + " differs from this node's config file";
-  if (found.removed.count > 0)
-    text += std::string(text.empty() ? "" : ", and ") + "no node's config file has " + named(found.removed) +
+  if (told_.changed.count > 0)
+    text = "the spec of " + named(told_.changed) + " differs from this node's config file";
+  if (told_.removed.count > 0)
+    text += std::string(text.empty() ? "" : ", and ") + "no node's config file has " + named(told_.removed) +
             " any more";
-  out.push_back({"files_changed", false, std::move(text),
-                 "run hubctl apply to make the cluster match the config files"});
+  if (!text.empty())
+    out.push_back({"files_changed", false, std::move(text),
+                   "run hubctl apply to make the cluster match the config files"});
+  if (told_.absent.count > 0 && ctx_.now - absent_since_ >= std::chrono::minutes(1))
+    out.push_back({"section_absent", false,
+                   "only the config file of an absent node has " + named(told_.absent),
+                   "start that node again; if the section was removed, stop the child with hubctl stop"});
 }
 
 void StaticChildren::tell_changes(FileChanges found) {
+  if (told_.absent.count == 0) absent_since_ = ctx_.now;
   const auto before = std::exchange(told_, std::move(found)).count();
   if (told_.count() == 0) return;
   if (ctx_.config.follow_files) return apply(false);
   if (told_.count() == before) return;
   std::vector<Concern> concerns;
-  list(told_, concerns);
+  list(concerns);
   for (const auto& one : concerns) ctx_.log(LogPart::children, LogLevel::warn, one.text + ": " + one.advice);
 }
 
@@ -266,7 +276,8 @@ void StaticChildren::tell_changes(FileChanges found) {
 bool StaticChildren::renew(std::size_t index) {
   const auto& spec = ctx_.config.static_children[index];
   const auto* child = registry_.winner(spec.id);
-  if (child == nullptr || !child->durable() || !durables_.feed().has_store() || is_of_another_kind(spec))
+  if (child == nullptr || !child->durable() || !durables_.feed().has_store() ||
+      loses_state(*child->spec, spec))
     return false;
   auto now = child->spec->spec.whole();
   auto wanted = spec;
@@ -282,7 +293,7 @@ bool StaticChildren::renew(std::size_t index) {
 }
 
 void StaticChildren::apply(bool by_hand) {
-  if (applying_) return;
+  if (applying_) return static_cast<void>(applying_->is_asked_by_hand |= by_hand && !applying_->by_hand);
   applying_ = Applying{};
   applying_->by_hand = by_hand;
   applying_->chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
@@ -293,32 +304,41 @@ void StaticChildren::Applying::end(std::string id) {
   if (!met.insert(ending.emplace_back(std::move(id)))) ending.pop_back();
 }
 
+void StaticChildren::end_applying() {
+  if (std::exchange(applying_, std::nullopt)->is_asked_by_hand) apply(true);
+}
+
+/// Only an operator may erase state.
+void StaticChildren::choose(const std::string& id, bool is_removed) {
+  const auto& child = *registry_.winner(id);
+  if (requests_.is_stopping(child)) return;
+  if (applying_->by_hand || !child.durable()) return applying_->end(applying_->chosen.emplace_back(id));
+  ctx_.note(LogPart::children, LogLevel::warn,
+            is_removed ? "keeps running: no config file has it any more, but a stop would discard its state; "
+                         "run hubctl apply to stop it anyway"
+                       : "is not updated: the changed spec in its config file would discard its state; run "
+                         "hubctl apply to update it anyway",
+            id);
+}
+
 bool StaticChildren::go_on_applying(std::size_t count) {
   if (!applying_) return false;
   auto& applying = *applying_;
-  if (applying.stop != 0) {  // it goes by id, and would end one that has started anew
-    if (requests_.has_begun(applying.stop)) applying_.reset();
-    return !applying_;
+  if (applying.stop != 0) {  // it goes by id, and would end a child that has started again
+    if (!requests_.has_begun(applying.stop)) return false;
+    return end_applying(), true;
   }
-  const auto choose = [&](const std::string& id) {
-    if (!requests_.is_stopping(*registry_.winner(id))) applying.end(applying.chosen.emplace_back(id));
-  };
   const auto choose_if_changed = [&](std::size_t index) {
-    if (!runs_otherwise(index) || renew(index)) return;
-    const auto& spec = ctx_.config.static_children[index];
-    if (applying.by_hand || !is_of_another_kind(spec)) return choose(spec.id);
-    ctx_.note(LogPart::children, LogLevel::warn,
-              "is not updated: the changed spec in its config file would discard its state; run hubctl apply "
-              "to update it anyway",
-              spec.id);
+    const auto& id = ctx_.config.static_children[index].id;
+    if (runs_otherwise(index) && ours_to_start(id) && !renew(index)) choose(id, false);
   };
-  if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose)) return true;
+  const auto choose_if_removed = [&](const StaticValue& value, Section section) {
+    if (section == Section::removed && lists_removed(value)) choose(value.id, true);
+  };
+  if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose_if_removed)) return true;
   applying.pass.reset();
   if (!forget_values(applying, count)) return true;
-  if (applying.chosen.empty()) {
-    applying_.reset();
-    return false;
-  }
+  if (applying.chosen.empty()) return end_applying(), applying_.has_value();
   ctx_.log(LogPart::children, LogLevel::info,
            children_text(applying.chosen.size()) + " are restarted or stopped to match the config files");
   applying.stop = requests_.end_all(std::move(applying.chosen));
@@ -337,7 +357,7 @@ bool StaticChildren::forget_values(Applying& applying, std::size_t count) {
     applying.next_child = slots.empty() ? 0 : slots.back() + 1;
     if (!slots.empty()) continue;
     // Without a value, on_removed() would take the end of a declared child for a stop by hand.
-    if (values_.contains(id) ? is_wanted(id) : declares(id)) set(id, 0, false);
+    if (values_.contains(id) ? is_wanted(id) : declares(id)) set(id, kApplied, false);
     ++applying.next;
   }
   return applying.next == applying.ending.size();
@@ -370,22 +390,50 @@ void StaticChildren::begin() {
 bool StaticChildren::work(std::size_t count) {
   if (applying_ || (!look_ && !changed_)) return false;
   if (!look_) begin();
-  auto& found = look_->found;
-  const auto see_to = [&](std::size_t index) {
-    start_if_missing(index);
-    if (runs_otherwise(index)) found.changed.add(ctx_.config.static_children[index].id);
-  };
-  if (!go_through(look_->pass, count, see_to, [&](const std::string& id) { found.removed.add(id); }))
-    return true;
+  const bool is_complete =
+      go_through(look_->pass, count, std::bind_front(&StaticChildren::check_section, this),
+                 std::bind_front(&StaticChildren::check_value, this));
+  if (!look_->revived.empty()) requests_.end_all(std::exchange(look_->revived, {}));
+  if (!is_complete) return true;
   tell_changes(std::move(std::exchange(look_, std::nullopt)->found));
   return changed_ || applying_;
 }
 
+void StaticChildren::check_section(std::size_t index) {
+  const auto& id = ctx_.config.static_children[index].id;
+  const bool is_ours = ours_to_start(id);
+  if (is_ours) start_if_missing(index);
+  if (!runs_otherwise(index)) return;
+  auto& found = look_->found;
+  if (is_ours) found.changed.add(id);
+  if (found.sections.size() == FileChanges::kMostSections) return;
+  const auto others = std::ranges::count_if(membership_.members(), [&](const auto& one) {
+    return is_up(one.second) && one.second.may_declare(hash64(id));
+  });
+  found.sections.push_back({id, spec_hashes_[index], static_cast<std::uint32_t>(others) + 1});
+}
+
+void StaticChildren::check_value(const StaticValue& value, Section section) {
+  const auto* child = registry_.winner(value.id);
+  if (child != nullptr && is_revived(*child->spec, value)) {
+    if (!is_first_node() || requests_.is_stopping(*child)) return;
+    ctx_.note(LogPart::children, LogLevel::info,
+              "is stopped again: a node has started it without knowing of its stop", value.id);
+    return look_->revived.push_back(value.id);
+  }
+  // Nodes that join later do not know the former members, so the value keeps this.
+  if (section == Section::replaced) set(value.id, kSectionRemoved, false);
+  if (section == Section::removed && lists_removed(value)) look_->found.removed.add(value.id);
+  if (section == Section::absent && is_first_node()) look_->found.absent.add(value.id);
+}
+
 void StaticChildren::start_if_missing(std::size_t index) {
   const auto& spec = ctx_.config.static_children[index];
-  if (!ours_to_start(spec.id)) return;
   if (registry_.winner(spec.id) != nullptr) {
-    if (!values_.contains(spec.id)) renew(index);  // it has outlived all nodes
+    const auto* value = value_of(spec.id);
+    if (value == nullptr) renew(index);  // it has outlived all nodes
+    if (value != nullptr && value->spec_hash == kSectionRemoved && !value->stopped)
+      set(spec.id, spec_hashes_[index], false);
     return;
   }
   if (awaits_parent(spec)) return;

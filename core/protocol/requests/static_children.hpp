@@ -3,6 +3,7 @@
 // edited.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -19,6 +20,7 @@
 #include "core/protocol/registry/sync/registry_sync.hpp"
 #include "core/protocol/report.hpp"
 #include "core/protocol/requests/requests.hpp"
+#include "core/protocol/requests/section_rules.hpp"
 
 namespace processhub::protocol {
 
@@ -39,8 +41,8 @@ class StaticChildren {
   std::uint64_t digest() const { return digest_; }
   /// A stop by hand of `id`, which also counts if the file's child has not been started yet.
   void on_stopped(std::string_view id);
-  /// A stop by hand or a normal end of `id`.
-  void on_removed(std::string_view id);
+  /// A stop by hand or a normal end of the child.
+  void on_removed(const SpecRecord& child);
   /// The same, of a durable one, before any node of this cluster was there: `by` had started it. False:
   /// this node's file does not declare it. `section`: the spec hash that its tombstone names, or 0.
   bool on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by);
@@ -62,7 +64,7 @@ class StaticChildren {
   bool is_through() const { return !changed_ && !look_ && !applying_; }
   /// What ran otherwise than the files say when it was through last.
   const FileChanges& changes() const { return told_; }
-  static void list(const FileChanges& found, std::vector<Concern>& out);
+  void list(std::vector<Concern>& out) const;
   /// Ends what does so now; what a file declares then starts as it is written there.
   /// `by_hand`: also a durable child that would lose its state by that.
   void apply(bool by_hand);
@@ -78,10 +80,12 @@ class StaticChildren {
   struct Look {
     Pass pass{};
     FileChanges found{};
+    std::vector<std::string> revived{};
   };
   struct Applying {
     std::optional<Pass> pass = Pass{};  ///< none: all are chosen
     bool by_hand = false;
+    bool is_asked_by_hand = false;  ///< while follow_files applies
     std::vector<std::string> chosen{};
     std::deque<std::string> ending{};  ///< the chosen, and what belongs to them
     TextSet met{};                     ///< those
@@ -92,9 +96,14 @@ class StaticChildren {
     void end(std::string id);
   };
 
-  /// Calls in_file(index) and without_file(id) for the next ones. True: it is through.
+  /// What became of the section of a child that no node which is up declares.
+  enum class Section : std::uint8_t { irrelevant, absent, replaced, removed };
+
+  /// Calls in_file(index) and without_file(value, section) for the next ones. True: the pass is complete.
   template <class InFile, class WithoutFile>
   bool go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
+  void choose(const std::string& id, bool is_removed);
+  void end_applying();
   bool forget_values(Applying& applying, std::size_t count);
   void set(const std::string& id, std::uint64_t spec_hash, bool stopped);
   bool declares(std::string_view id) const;
@@ -103,12 +112,18 @@ class StaticChildren {
   bool awaits_parent(const ChildSpec& spec);
   bool somebody_declares(const std::string& id) const;
   bool is_first_node() const;
+  /// This node reports and stops that child. Only it knows the former names of its registry file.
+  bool lists_removed(const StaticValue& value) const {
+    return is_first_node() || std::ranges::count(former_names_, value.writer.name()) != 0;
+  }
   void merge_tombstones();
   void begin();
   void start_if_missing(std::size_t index);
-  bool is_of_another_kind(const ChildSpec& spec) const;
+  const StaticValue* value_of(std::string_view id) const;
   bool runs_otherwise(std::size_t index) const;
-  bool runs_without_file(const StaticValue& value) const;
+  void check_section(std::size_t index);
+  void check_value(const StaticValue& value, Section section);
+  Section section_behind(const StaticValue& value, const FormerDeclarers& former) const;
   void tell_changes(FileChanges found);
   bool renew(std::size_t index);
 
@@ -125,6 +140,7 @@ class StaticChildren {
   bool changed_ = true;  ///< since that was begun
   std::optional<Look> look_{};
   FileChanges told_{};
+  Time absent_since_{};  ///< of `told_.absent`
   std::optional<Applying> applying_{};
   std::map<std::string, StaticValue, std::less<>> values_{};
   std::map<std::string, StaticValue>

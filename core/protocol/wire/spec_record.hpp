@@ -39,7 +39,8 @@ struct SpecRecord {
   SmallVector<NodeId, 2> first{};  ///< may start it unseen, with epoch 1
   std::uint64_t epoch_floor = 0;   ///< reserved so far, as the sender knows
   std::uint64_t parent_hash = 0;   ///< Uid::hash() of its parent at its start; 0: none, or not known
-  PROCESSHUB_FIELDS(uid, spec, first, epoch_floor, parent_hash)
+  bool is_static = false;  ///< a config file has started it. Never set for a durable child, or up to 0.4
+  PROCESSHUB_FIELDS(uid, spec, first, epoch_floor, parent_hash, is_static)
 };
 
 using SpecPtr = CountedPtr<SpecRecord>;
@@ -96,12 +97,13 @@ struct Codec<SharedSpec> {
   }
 };
 
-/// The last field is left out if it is not set.
+/// The last fields are left out if they are not set.
 template <>
 struct Codec<SpecRecord> {
   static void put(Writer& w, const SpecRecord& v) {
-    if (v.parent_hash == 0) return put_fields(w, v.uid, v.spec, v.first, v.epoch_floor);
-    v.ph_fields()([&](const auto&... f) { put_fields(w, f...); });
+    if (v.is_static) return v.ph_fields()([&](const auto&... f) { put_fields(w, f...); });
+    if (v.parent_hash != 0) return put_fields(w, v.uid, v.spec, v.first, v.epoch_floor, v.parent_hash);
+    put_fields(w, v.uid, v.spec, v.first, v.epoch_floor);
   }
   static void get(Reader& r, SpecRecord& v) {
     v.ph_fields()([&](auto&... f) { get_fields(r, f...); });

@@ -60,6 +60,10 @@ Json entities_json(const protocol::EntityReport& entities) {
   return out;
 }
 
+Json section_json(const protocol::DifferingSection& section) {
+  return {{"id", section.id}, {"hash", std::to_string(section.hash)}, {"declarers", section.declarers}};
+}
+
 Json concern_json(const protocol::Concern& one) {
   return {{"check", one.check},
           {"severity", one.critical ? "critical" : "warning"},
@@ -176,7 +180,8 @@ Json to_json(const protocol::Report& report) {
            {{"changed", report.file_changes.changed.first},
             {"changed_count", report.file_changes.changed.count},
             {"removed", report.file_changes.removed.first},
-            {"removed_count", report.file_changes.removed.count}}},
+            {"removed_count", report.file_changes.removed.count},
+            {"sections", json_list(report.file_changes.sections, section_json)}}},
           {"options", report.options},
           {"store", report.store}};
 }

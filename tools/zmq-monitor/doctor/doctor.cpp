@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <set>
 #include <sstream>
 
@@ -94,6 +95,46 @@ void check_concerns(const NodeLook& node, Findings& out) {
             concern.value("check", ""), node.name, concern.value("text", ""), concern.value("advice", ""));
 }
 
+/// Each node lists its sections that differ from their children. If all files agree, all declarers list the
+/// same.
+void check_files(const Examination& of, Findings& out) {
+  constexpr std::size_t kMostListed = 100;
+  std::map<std::pair<std::string, std::string>, std::size_t> alike;  // by id and hash
+  std::vector<Json> incomplete;                                      // lists that may lack a section
+  const auto sections_of = [](const NodeLook& node) {
+    return node.answered()
+               ? node.answer(kInspect).value("file_changes", Json::object()).value("sections", Json())
+               : Json();
+  };
+  for (const auto& node : of.now.nodes) {
+    const auto sections = sections_of(node);
+    if (!is_gone(node) && (sections.is_null() || sections.size() >= kMostListed ||
+                           node.answer(kInspect).value("loading", false)))
+      incomplete.push_back(sections);
+    for (const auto& section : sections) ++alike[{section.value("id", ""), section.value("hash", "")}];
+  }
+  const auto unknown_without = [&](const std::string& id) {
+    const auto has_id = [&](const Json& section) { return section.value("id", "") == id; };
+    return static_cast<std::size_t>(std::ranges::count_if(
+        incomplete, [&](const Json& list) { return std::none_of(list.begin(), list.end(), has_id); }));
+  };
+  const auto disagrees = [&](const Json& section) {
+    const auto id = section.value("id", "");
+    const auto first = alike.lower_bound({id, ""});
+    const auto second = std::next(first);
+    return (second != alike.end() && second->first.first == id) ||
+           first->second + unknown_without(id) < section.value("declarers", std::size_t{0});
+  };
+  for (const auto& node : of.now.nodes) {
+    const auto sections = sections_of(node);
+    if (const auto one = std::find_if(sections.begin(), sections.end(), disagrees); one != sections.end())
+      out.warn("files_disagree", node.name,
+               "its config file declares '" + one->value("id", "") + "' differently from another node's file",
+               "restart the nodes with the same section; until then, the file of the node with the lowest "
+               "name counts");
+  }
+}
+
 void check_agreement(const Examination& of, Findings& out) {
   std::set<std::string> versions;
   std::set<std::string> digests;
@@ -148,6 +189,7 @@ std::vector<Finding> examine(const Examination& of) {
   check_connections(of, out);
   check_journals(of, out);
   check_agreement(of, out);
+  check_files(of, out);
   check_children(of, out);
   check_timeouts(of, out);
   check_outcomes(of, out);

@@ -1,0 +1,55 @@
+#include "core/protocol/requests/section_rules.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/hash.hpp"
+
+namespace processhub::protocol {
+
+std::uint64_t spec_hash(const SharedSpec& spec) {
+  Bytes bytes;
+  Writer w(bytes);
+  put(w, spec);
+  return hash64(bytes);
+}
+
+bool differs(const SpecRecord& child, const ChildSpec& section, std::uint64_t section_hash,
+             const StaticValue* value) {
+  if (loses_state(child, section)) return true;
+  if (is_started_by_hand(child, value)) return false;
+  const auto started = value != nullptr && !value->stopped && value->spec_hash != kSectionRemoved
+                           ? value->spec_hash
+                           : section_hash;
+  if (started == kApplied) return true;
+  if (!child.spec.kind->durable) return spec_hash(child.spec) != section_hash;
+  // The stored spec has the metadata that users have set since, so only the value shows an edit of that.
+  auto spec = child.spec.whole();
+  spec.metadata = section.metadata;
+  return started != section_hash || spec_hash(spec) != section_hash;
+}
+
+FormerDeclarers::FormerDeclarers(const NodeMap<Member>& members, NodeId self, std::string_view own_address,
+                                 bool forgetting_removes) {
+  std::set addresses{own_address};
+  for (const auto& [node, member] : members)
+    if (is_up(member)) addresses.insert(member.record.router);
+  for (auto one = members.begin(); one != members.end(); ++one) {
+    const auto& [node, member] = *one;
+    if (is_up(member) || member.record.declares.empty()) continue;
+    const auto next = std::next(one);
+    const bool has_successor =
+        node.name() == self.name() || (next != members.end() && next->first.name() == node.name());
+    if (has_successor || addresses.contains(member.record.router) || (member.forgotten && forgetting_removes))
+      replaced_.push_back(&member);
+    else if (!member.forgotten)
+      absent_.push_back(&member);
+  }
+}
+
+bool FormerDeclarers::any_declares(std::span<const Member* const> members, std::uint64_t id_hash) {
+  return std::ranges::any_of(members,
+                             [id_hash](const Member* member) { return member->may_declare(id_hash); });
+}
+
+}  // namespace processhub::protocol

@@ -1,0 +1,60 @@
+// Whether a child matches the config files, as pure functions. A section is the part of a file that declares
+// a child.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "core/protocol/membership/member_table.hpp"
+
+namespace processhub::protocol {
+
+/// Two hashes in a StaticValue that are of no spec. An apply is stopping the child, which is then started
+/// again.
+inline constexpr std::uint64_t kApplied = 0;
+/// The nodes whose files had the section are back without it.
+inline constexpr std::uint64_t kSectionRemoved = 1;
+
+std::uint64_t spec_hash(const SharedSpec& spec);
+inline std::uint64_t spec_hash(const ChildSpec& spec) { return spec_hash(SharedSpec(spec)); }
+
+/// A user has started the child after a stop by hand, so the files have no say. `value` may be null.
+inline bool is_started_by_hand(const SpecRecord& child, const StaticValue* value) {
+  return value != nullptr && value->stopped && !child.is_static;
+}
+/// A node that did not know of a stop by hand has started the same section, such as a seed that boots alone.
+inline bool is_revived(const SpecRecord& child, const StaticValue& value) {
+  return child.is_static && value.stopped && value.spec_hash == spec_hash(child.spec);
+}
+/// The child is durable, and could not continue from its state with this section.
+inline bool loses_state(const SpecRecord& child, const ChildSpec& section) {
+  return child.spec.kind->durable && (!section.durable || child.spec.kind->type != section.type);
+}
+/// The child's own spec decides. A value may be that of a rival which has lost against this child.
+bool differs(const SpecRecord& child, const ChildSpec& section, std::uint64_t section_hash,
+             const StaticValue* value);
+
+/// The members with sections that are not up. A member is back when a node has its name or its address. A
+/// forgotten member is no reason to stop children unasked, because its replacement may bring the same file.
+/// Valid until the members change.
+class FormerDeclarers {
+ public:
+  FormerDeclarers(const NodeMap<Member>& members, NodeId self, std::string_view own_address,
+                  bool forgetting_removes);
+
+  /// One of them had the section, and may return with it.
+  bool is_absent(std::uint64_t id_hash) const { return any_declares(absent_, id_hash); }
+  /// One of them had the section, and will not return with it.
+  bool is_replaced(std::uint64_t id_hash) const { return any_declares(replaced_, id_hash); }
+  bool any_replaced() const { return !replaced_.empty(); }
+
+ private:
+  static bool any_declares(std::span<const Member* const> members, std::uint64_t id_hash);
+
+  std::vector<const Member*> absent_{};
+  std::vector<const Member*> replaced_{};
+};
+
+}  // namespace processhub::protocol
