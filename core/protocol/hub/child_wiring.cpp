@@ -3,6 +3,17 @@
 
 namespace processhub::protocol {
 
+namespace {
+
+/// Where a child that has ended here runs next, as far as is known. Of a durable one only the active instance
+/// subscribes.
+NodeId next_place(const Child& child, NodeId self) {
+  const bool stays = child.has_owner(self) && !child.durable();
+  return child.owners().empty() || stays ? self : child.owners()[0];
+}
+
+}  // namespace
+
 void ChildWiring::on_peer_complete(NodeId peer) {
   hub_.registry_sync.continue_restoring(peer);
   hub_.own.settlement.note_change();
@@ -49,7 +60,7 @@ void ChildWiring::on_child_changed(Child& child) {
 void ChildWiring::pass_on_place(const Child& child) {
   if (!hub_.topics.workers().keeps_place_of(child.uid) || !child.spec) return;
   if (const auto* local = hub_.supervisor.find(child.uid); local != nullptr && !local->follows()) return;
-  hub_.topics.workers().redirect(child.uid, next_place(child));
+  hub_.topics.workers().redirect(child.uid, next_place(child, hub_.ctx.self()));
 }
 
 /// New owners change no row. A node that leaves may keep the place of a child that has never come.
@@ -57,13 +68,6 @@ void ChildWiring::on_redistribution_end() {
   hub_.own.redistribution.end();
   for (const auto& uid : hub_.topics.workers().kept_places())
     if (const auto* child = hub_.registry.find(uid)) pass_on_place(*child);
-}
-
-/// Where a child that has ended here runs next, as far as is known. Of a durable one only the active instance
-/// subscribes.
-NodeId ChildWiring::next_place(const Child& child) const {
-  const bool stays = child.has_owner(hub_.ctx.self()) && !child.durable();
-  return child.owners().empty() || stays ? hub_.ctx.self() : child.owners()[0];
 }
 
 void ChildWiring::on_running(const LocalChild& child) {
@@ -85,7 +89,7 @@ void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage>
   if (removed && child.stop_reason == StopReason::user && !child.is_entity())
     hub_.ctx.note(LogPart::children, LogLevel::info, "ended", child.spec->spec.id);
   hub_.handover.forget(child.uid);
-  hub_.topics.workers().on_gone(child, removed ? NodeId() : next_place(*known));
+  hub_.topics.workers().on_gone(child, removed ? NodeId() : next_place(*known, hub_.ctx.self()));
   hub_.restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
   hub_.placement.on_ended(child.uid, child.spec->spec.id, !removed);
   if (!removed) hub_.placement.enqueue(*known);  // one that was only prepared has no row that changes

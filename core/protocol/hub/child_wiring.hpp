@@ -140,8 +140,6 @@ class ChildWiring final : public ChildEvents {
   }
 
  private:
-  NodeId next_place(const Child& child) const;
-
   Parts& hub_;
 };
 

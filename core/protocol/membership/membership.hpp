@@ -82,7 +82,6 @@ class Membership final : private SuspicionEvents {
   MemberStatus status() const { return self_.status; }
   bool joined() const { return self_.status != MemberStatus::joining; }
   MemberRecord self_record() const { return self_; }
-  const std::string& own_address() const { return self_.router; }
   void say_leave(std::uint64_t table_version);
   /// Every node that is up is told. Should it come back all the same, it joins like any other. `invalid`: no
   /// node of this name is down.

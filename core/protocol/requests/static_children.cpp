@@ -230,7 +230,7 @@ StaticChildren::Section StaticChildren::section_behind(const StaticValue& value,
 template <class InFile, class WithoutFile>
 bool StaticChildren::go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file) {
   if (!in_slices(pass.next, spec_hashes_.size(), count, in_file)) return false;
-  const FormerDeclarers former(membership_.members(), ctx_.self(), membership_.own_address(),
+  const FormerDeclarers former(membership_.members(), ctx_.self(), membership_.self_record().router,
                                !ctx_.config.follow_files);
   if (!is_first_node() && former_names_.empty() && !former.any_replaced()) return true;
   auto it = values_.upper_bound(pass.last_value);
