@@ -15,6 +15,10 @@ bool is_leaving(const Membership& membership, NodeId node) {
          MemberStatus::leaving;
 }
 
+Error stopped_before_it_moved(const std::string& id) {
+  return {ErrorCode::stopped, "'" + id + "' was stopped before it moved"};
+}
+
 }  // namespace
 
 Result<NodeId> MoveOperation::find_target(const Child* child) const {
@@ -31,13 +35,21 @@ Result<NodeId> MoveOperation::find_target(const Child* child) const {
 Progress MoveOperation::begin() {
   const auto& id = items_.id_of(0);
   auto* child = hub_->registry.winner(id);
-  const bool awaits_start = child != nullptr && !is_by_itself_ && hub_->open.find_start(child->op) != nullptr;
-  if (awaits_turn(id) || awaits_start) {
-    if (is_late_)
-      return give_up(timeout_of("move", shortened(id), false, false, kEarlierRequest)), Progress::answered;
-    if (awaits_start) hub_->waits.await_child(id_, child->uid);
-    return Progress::waits;
+  const bool is_behind = awaits_turn(id);
+  if (awaited_ && (child == nullptr || child->uid != awaited_))
+    return give_up(stopped_before_it_moved(id)), Progress::answered;
+  if (!is_behind && child != nullptr && !is_by_itself_ && hub_->open.find_start(child->op) != nullptr) {
+    awaited_ = child->uid;
+    hub_->waits.await_child(id_, awaited_);
+  } else if (!is_behind) {
+    return wish(child);
   }
+  if (!is_late_) return Progress::waits;
+  give_up(timeout_of("move", shortened(id), false, false, kEarlierRequest));
+  return Progress::answered;
+}
+
+Progress MoveOperation::wish(Child* child) {
   const auto target = find_target(child);
   if (!target) return give_up(target.error()), Progress::answered;
   auto value = child->value->next(hub_->ctx.self());
@@ -52,7 +64,7 @@ Progress MoveOperation::begin() {
 
 std::optional<Result<void>> MoveOperation::outcome_of(const Child& child) const {
   const auto name = "'" + items_.id_of(0) + "'";
-  if (!child.spec) return Error{ErrorCode::stopped, name + " was stopped before it moved"};
+  if (!child.spec) return stopped_before_it_moved(items_.id_of(0));
   if (!hub_->membership.is_up(target_))
     return Error{ErrorCode::node_down,
                  target_.str() + " left or went down before " + name + " had moved there"};

@@ -25,12 +25,14 @@ class MoveOperation : public Operation {
 
  private:
   Progress begin();
+  Progress wish(Child* child);
   Result<NodeId> find_target(const Child* child) const;
   /// None: the move goes on.
   std::optional<Result<void>> outcome_of(const Child& child) const;
 
   std::string node_;
   bool is_by_itself_;  ///< the worker has asked; the move waits for its open requests
+  Uid awaited_{};      ///< the child whose start it waits for
   NodeId target_{};    ///< none: it has not begun
   ChildItems<ChildItem, ChildStopped> items_{};  ///< one
 };

@@ -35,8 +35,8 @@ class OpenRequests {
   /// Null: the request has ended, or is of another kind.
   virtual StartOperation* find_start(RequestId id) = 0;
   virtual StopOperation* find_stop(RequestId id) = 0;
-  /// A stop takes the child from the request that has it.
-  virtual void on_stopped_first(const Child& child) = 0;
+  /// A stop takes the child from the request that has it. `is_final`: an `ensure` must not start it again.
+  virtual void on_stopped_first(const Child& child, bool is_final) = 0;
   /// Adds a checked spec to the registry. `id` is 0 for a section of a config file. Null if no node may own
   /// it; then the spec is not moved from.
   virtual Child* create(ChildSpec&& spec, RequestId id, bool here) = 0;

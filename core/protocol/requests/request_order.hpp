@@ -31,27 +31,35 @@ class RequestOrder {
       if (concerns(holder->first)) return awaits(id, holder->first);
     return false;
   }
+  template <class Concerns>
+  bool is_behind_selection(RequestId id, Concerns concerns) {
+    for (auto stop = selections_.begin(); stop != selections_.end() && *stop < id; ++stop)
+      if (concerns(*stop)) return awaits(id, *stop);
+    return false;
+  }
 
   /// Reserves id_of(at) from `next` to `end`. Only the first call for a request counts.
   template <class IdOf>
   void reserve(RequestId id, std::size_t next, std::size_t end, IdOf id_of) {
     constexpr std::size_t kMostInOneTurn = 10'000;
-    if (end - next > kMostInOneTurn) return reserve_all(id);
     if (!holders_.try_emplace(id).second) return;
+    if (end - next > kMostInOneTurn) return add(id, kAll);
     for (; next < end; ++next) add(id, local_hash(std::string_view(id_of(next))));
   }
   void reserve(RequestId id, std::string_view child) {
     reserve(id, 0, 1, [child](std::size_t) { return child; });
   }
-  /// For a request whose children are too many, or not known yet.
-  void reserve_all(RequestId id) {
-    if (holders_.try_emplace(id).second) add(id, kAll);
+  /// For a stop by prefix, tag or parent, whose ids are not known.
+  void reserve_selection(RequestId id) {
+    holders_.try_emplace(id);
+    selections_.insert(id);
   }
   bool has_reserved(RequestId id) const { return holders_.contains(id); }
   /// The request has begun, or has ended.
   void release(RequestId id) {
     const auto holder = holders_.extract(id);
     if (!holder) return;
+    selections_.erase(id);
     for (const auto child : holder.mapped().children) reserved_.erase({child, id});
     for (const auto next : holder.mapped().waiting) waits_.wake(next);
   }
@@ -80,6 +88,7 @@ class RequestOrder {
 
   RequestWaits& waits_;
   std::map<RequestId, Holder> holders_{};
+  std::set<RequestId> selections_{};
   std::set<std::pair<std::uint64_t, RequestId>> reserved_{};  ///< by the hash of the child's id
 };
 

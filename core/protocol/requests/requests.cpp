@@ -98,8 +98,11 @@ void Requests::on_child_changed(Child& child) {
   for (const auto id : std::vector(found->second.begin(), found->second.end())) with(id, notify);
 }
 
-void Requests::on_stopped_first(const Child& child) {
-  with(child.op, [&](auto& operation) { operation.on_stopped_first(child.uid); });
+void Requests::on_stopped_first(const Child& child, bool is_final) {
+  const auto notify = [&](auto& operation) { operation.on_stopped_first(child.uid); };
+  with(child.op, notify);
+  if (const auto found = is_final ? followers_.find(child.uid) : followers_.end(); found != followers_.end())
+    for (const auto id : found->second) with(id, notify);
 }
 
 bool Requests::on_start_failed(const Uid& uid, const std::string& why) {

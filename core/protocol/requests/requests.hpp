@@ -101,7 +101,7 @@ class Requests final : public OpenRequests {
   void detach(RequestId id, const ChildItem& item) override;
   StartOperation* find_start(RequestId id) override { return find<StartOperation>(id); }
   StopOperation* find_stop(RequestId id) override { return find<StopOperation>(id); }
-  void on_stopped_first(const Child& child) override;
+  void on_stopped_first(const Child& child, bool is_final) override;
 
   template <class Kind, class... Arguments>
   Kind& add(Arguments&&... arguments) {

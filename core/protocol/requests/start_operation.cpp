@@ -118,7 +118,8 @@ bool StartOperation::is_next_blocked() {
     return true;
   };
   const auto& spec = specs_[items_.size()];
-  return hub_->order.is_behind(id_, spec.id) ||
+  const auto selects = [&](RequestId stop) { return hub_->open.find_stop(stop)->matches(spec.id, spec); };
+  return hub_->order.is_behind(id_, spec.id) || hub_->order.is_behind_selection(id_, selects) ||
          (!spec.parent.empty() && hub_->order.is_behind(id_, spec.parent)) || is_in_the_way(spec.id, true) ||
          is_in_the_way(spec.parent, false);
 }
@@ -311,7 +312,10 @@ bool StartOperation::time_out(std::size_t& budget) {
   return items_.time_out(budget, is_confirmed, [this](std::size_t at) {
     const auto& item = items_[at];
     // First, or the removal would be taken for a lost conflict.
-    items_.fail(at, timeout_of("start", items_.id_of(at), item.done, is_durable(item.uid)));
+    items_.fail(
+        at, timeout_of(
+                "start", items_.id_of(at), item.done, is_durable(item.uid),
+                !item.uid && hub_->order.has_reserved(id_) && load_until_ == kNever ? kEarlierRequest : ""));
     if (item.uid && !item.followed && !is_durable(item.uid))
       hub_->sync.remove_spec(item.uid, Removal::start_abandoned);
   });

@@ -50,18 +50,15 @@ Progress StopOperation::advance(std::size_t& budget) {
     const bool goes_on = begin(budget);
     check_removed_children();
     remove_ready();
-    if (!has_begun_) return goes_on ? Progress::more : Progress::waits;
+    if (!has_begun_ && goes_on) return Progress::more;
   }
-  hub_->order.release(id_);
-  seen_ = {};
-  // To free a million ids would hold up the loop.
-  if (auto ids = std::exchange(ids_, {}); ids.size() > kSlice)
-    hub_->ctx.emit(effect::Discard{{}, std::move(ids)});
+  if (has_begun_) end_selection();
+  // Also while the selection waits, because the earlier request may be waiting for these children.
   publish(is_by_user());
   check_witnesses();
   recheck(items_, budget);
   check_poll();
-  if (!is_late_ && (items_.open() > 0 || !is_confirmed()))
+  if (!is_late_ && (!has_begun_ || items_.open() > 0 || !is_confirmed()))
     return items_.is_rechecked() ? Progress::waits : Progress::more;
   const bool is_released = items_.release(budget, [this](std::size_t at) {
     family_.forget(at);
@@ -82,11 +79,19 @@ void StopOperation::begin_with(Child& child) {
   has_begun_ = true;
 }
 
+/// To free a million ids would hold up the loop.
+void StopOperation::end_selection() {
+  hub_->order.release(id_);
+  seen_ = {};
+  if (auto ids = std::exchange(ids_, {}); ids.size() > kSlice)
+    hub_->ctx.emit(effect::Discard{{}, std::move(ids)});
+}
+
 bool StopOperation::begin(std::size_t& budget) {
   gather_family(budget);
   if (family_.is_searching()) return true;
   if (select_ == event::Select::ids) return select_ids(budget);
-  if (awaits_earlier_start()) return hub_->order.reserve_all(id_), false;
+  if (awaits_earlier_start()) return hub_->order.reserve_selection(id_), false;
   select_ == event::Select::parent ? select_children_of(ids_.front(), budget) : select_matching(budget);
   return true;
 }
@@ -187,13 +192,13 @@ std::size_t StopOperation::add(Child& child) {
   items_[at].has_run = std::ranges::any_of(child.entries(), &Entry::runs_as_active);
   for (const auto& e : child.entries())
     if (e.listed() && hub_->membership.is_up(e.node)) items_.outcome(at).nodes.emplace_back(e.node.name());
+  hub_->open.on_stopped_first(child, is_by_user());
   if (const auto* other = hub_->open.find_stop(child.op)) {
     if (is_by_user() && !other->is_by_user()) hub_->quarantine.stop(id);
     items_[at].followed = true;
     set_wait(at, {.is_live = true});
     hub_->open.follow(id_, child.uid);
   } else {
-    hub_->open.on_stopped_first(child);
     child.op = id_;
   }
   return at;
@@ -235,6 +240,7 @@ void StopOperation::remove_ready() {
 
 /// A parent stays in quarantine until here, while its children stop.
 void StopOperation::remove(std::size_t at, Child& child) {
+  confirmation_.set_publication(0);
   check_family(at);
   const auto add_witness = [&](NodeId node) {
     const auto* row = child.entry_of(node);

@@ -32,6 +32,8 @@ class StopOperation : public Operation {
   Progress advance(std::size_t& budget);
   StopOrigin origin() const { return origin_; }
   bool has_begun() const { return has_begun_; }
+  /// For a stop by prefix, tag or parent that has not begun.
+  bool matches(const std::string& id, const ChildSpec& kind) const;
   /// The stop that has removed the child has ended, so this one keeps it in the registry.
   void take_over(const Uid& uid) { items_[items_.find(uid)].followed = false; }
   void on_child_changed(const Child& child);
@@ -53,7 +55,7 @@ class StopOperation : public Operation {
   /// False: it waits for an earlier request.
   bool begin(std::size_t& budget);
   bool select_ids(std::size_t& budget);
-  bool matches(const std::string& id, const ChildSpec& kind) const;
+  void end_selection();
   bool awaits_earlier_start();
   void select_children_of(const std::string& parent, std::size_t& budget);
   void select_matching(std::size_t& budget);
