@@ -195,6 +195,34 @@ TEST_CASE("config files: an absent node does not count as a removed section") {
   }
 }
 
+TEST_CASE("config files: nor does a node that has left before the others restart") {
+  for (const bool new_names : {false, true}) {
+    for (const bool crashes : {false, true}) {
+      Site site({.hosts = 3, .new_names = new_names, .follow_files = true}, {{"a", 1}, {"durable", 1}});
+      site.file.clear();
+      site.restart(2);
+      site.end(1, crashes);
+      site.settle();
+      for (const std::size_t host : {0U, 2U, 0U}) {
+        site.restart(host);
+        site.apply();
+        CHECK(site.argument_of("a") == 1);
+        CHECK(site.argument_of("durable") == 1);
+      }
+    }
+  }
+}
+
+TEST_CASE("config files: a stop by hand holds although an earlier edit is not applied") {
+  Site site({}, {{"a", 1}});
+  site.file["a"] = 2;
+  site.roll();
+  REQUIRE(site.stop("a"));
+  site.settle();
+  site.roll();
+  CHECK(site.argument_of("a") == -1);
+}
+
 TEST_CASE("config files: follow_files does not erase a durable child whose section is removed") {
   Site site({.follow_files = true}, {{"durable", 1}});
   site.file.clear();

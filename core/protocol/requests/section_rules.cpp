@@ -33,7 +33,11 @@ FormerDeclarers::FormerDeclarers(const NodeMap<Member>& members, NodeId self, st
                                  bool forgetting_removes) {
   std::set addresses{own_address};
   for (const auto& [node, member] : members)
-    if (is_up(member)) addresses.insert(member.record.router);
+    if (is_up(member)) {
+      addresses.insert(member.record.router);
+      names_.insert(node.name());
+    }
+  names_.insert(self.name());
   for (auto one = members.begin(); one != members.end(); ++one) {
     const auto& [node, member] = *one;
     if (is_up(member) || member.record.declares.empty()) continue;
@@ -45,11 +49,39 @@ FormerDeclarers::FormerDeclarers(const NodeMap<Member>& members, NodeId self, st
     else if (!member.forgotten)
       absent_.push_back(&member);
   }
+  std::ranges::stable_sort(absent_, {}, &Member::last_heard);
 }
 
-bool FormerDeclarers::any_declares(std::span<const Member* const> members, std::uint64_t id_hash) {
-  return std::ranges::any_of(members,
-                             [id_hash](const Member* member) { return member->may_declare(id_hash); });
+NodeId FormerDeclarers::longest_absent(std::uint64_t id_hash) const {
+  const auto found =
+      std::ranges::find_if(absent_, [id_hash](const Member* one) { return one->may_declare(id_hash); });
+  return found != absent_.end() ? (*found)->record.id : NodeId();
+}
+
+bool FormerDeclarers::is_replaced(std::uint64_t id_hash) const {
+  return std::ranges::any_of(replaced_, [id_hash](const Member* one) { return one->may_declare(id_hash); });
+}
+
+bool FormerDeclarers::is_back(NodeId node) const {
+  return names_.contains(node.name()) ||
+         std::ranges::any_of(replaced_, [node](const Member* one) { return one->record.id == node; });
+}
+
+NodeId FormerDeclarers::to_await(const StaticValue& value) const {
+  const auto hash = hash64(value.id);
+  const auto longest = longest_absent(hash);
+  const auto is_awaited = [&](const Member* one) { return one->record.id == value.awaits; };
+  if (longest == value.awaits ||
+      (value.awaits && !is_back(value.awaits) && std::ranges::none_of(absent_, is_awaited)))
+    return {};
+  // The restart of the only declarer needs no write.
+  const auto absent =
+      std::ranges::count_if(absent_, [hash](const Member* one) { return one->may_declare(hash); });
+  const bool is_only_one = absent == 1 && !value.awaits && longest.name() == value.writer.name() &&
+                           std::ranges::none_of(replaced_, [&](const Member* one) {
+                             return one->may_declare(hash) && one->record.id.name() != longest.name();
+                           });
+  return is_only_one ? NodeId() : longest;
 }
 
 }  // namespace processhub::protocol

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -44,16 +44,19 @@ class FormerDeclarers {
   FormerDeclarers(const NodeMap<Member>& members, NodeId self, std::string_view own_address,
                   bool forgetting_removes);
 
-  /// One of them had the section, and may return with it.
-  bool is_absent(std::uint64_t id_hash) const { return any_declares(absent_, id_hash); }
+  bool empty() const { return absent_.empty() && replaced_.empty(); }
+  /// Of those that had the section and may return with it. None: there is none.
+  NodeId longest_absent(std::uint64_t id_hash) const;
   /// One of them had the section, and will not return with it.
-  bool is_replaced(std::uint64_t id_hash) const { return any_declares(replaced_, id_hash); }
-  bool any_replaced() const { return !replaced_.empty(); }
+  bool is_replaced(std::uint64_t id_hash) const;
+  bool is_back(NodeId node) const;
+  /// What StaticValue::awaits should be changed to; none: nothing. A node that has seen the longest absent
+  /// member go has seen all later ones go, so only such a node may call the section removed.
+  NodeId to_await(const StaticValue& value) const;
 
  private:
-  static bool any_declares(std::span<const Member* const> members, std::uint64_t id_hash);
-
-  std::vector<const Member*> absent_{};
+  std::set<std::string_view> names_{};   ///< of the nodes that are up
+  std::vector<const Member*> absent_{};  ///< in the order in which they went
   std::vector<const Member*> replaced_{};
 };
 

@@ -26,15 +26,7 @@ StaticChildren::StaticChildren(Context& context, Registry& registry, Membership&
       membership_(membership),
       registry_sync_(registry_sync),
       requests_(requests),
-      durables_(durables) {
-  for (const auto& spec : ctx_.config.static_children) {
-    declared_.push_back(hash64(spec.id));
-    spec_hashes_.push_back(spec_hash(spec));
-    if (spec.durable) durable_hashes_.push_back(spec_hashes_.back());
-  }
-  std::ranges::sort(durable_hashes_);
-  std::sort(declared_.begin(), declared_.end());
-}
+      durables_(durables) {}
 
 void StaticChildren::merge(const StaticValue& value) {
   auto& mine = values_[value.id];
@@ -89,7 +81,7 @@ std::vector<StaticValue> StaticChildren::values_after(const std::string& id, std
   return out;
 }
 
-void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped) {
+void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped, NodeId awaits) {
   StaticValue v{id, hash, stopped, stopped ? 2U : 1U,
                 ctx_.self()};  // a stop beats the first start on any node
   const auto known = values_.find(id);
@@ -97,19 +89,9 @@ void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped
   const auto* child = registry_.winner(id);
   v.is_temporary = child != nullptr ? child->spec->spec.kind->restart == Restart::temporary
                                     : known != values_.end() && known->second.is_temporary;
+  v.awaits = awaits;
   merge(v);
   registry_sync_.set_static(v);
-}
-
-bool StaticChildren::declares(std::string_view id) const {
-  return std::binary_search(declared_.begin(), declared_.end(), hash64(id));
-}
-
-const ChildSpec* StaticChildren::section_of(std::string_view id) const {
-  if (!declares(id)) return nullptr;
-  const auto& all = ctx_.config.static_children;
-  const auto spec = std::ranges::find_if(all, [&](const ChildSpec& one) { return one.id == id; });
-  return spec == all.end() ? nullptr : &*spec;
 }
 
 const StaticValue* StaticChildren::value_of(std::string_view id) const {
@@ -120,7 +102,7 @@ const StaticValue* StaticChildren::value_of(std::string_view id) const {
 void StaticChildren::on_stopped(std::string_view id) {
   if (const auto* value = value_of(id)) {
     if (!value->stopped) set(value->id, value->spec_hash, true);
-  } else if (const auto* spec = section_of(id)) {
+  } else if (const auto* spec = sections_.find(id)) {
     set(spec->id, spec_hash(*spec), true);
   }
 }
@@ -133,7 +115,7 @@ void StaticChildren::on_removed(const SpecRecord& child) {
     return;
   }
   // A durable child that has outlived all nodes can be stopped before the files have been compared.
-  if (const auto* spec = value == nullptr ? section_of(id) : nullptr;
+  if (const auto* spec = value == nullptr ? sections_.find(id) : nullptr;
       value != nullptr || (spec != nullptr && spec->durable))
     on_stopped(id);
 }
@@ -154,7 +136,7 @@ bool StaticChildren::on_stopped_before(const ChildSpec& spec, std::uint64_t sect
   auto& last = stopped_before_[spec.id];
   // A tombstone that names no section may be of a child that was started by hand: it shows no edit of the
   // file.
-  if (section != 0 || !std::ranges::binary_search(durable_hashes_, last.spec_hash))
+  if (section != 0 || !sections_.has_durable(last.spec_hash))
     last = {spec.id, section != 0 ? section : spec_hash(spec), true, 1, by};
   return true;
 }
@@ -197,45 +179,51 @@ bool StaticChildren::is_first_node() const {
 }
 
 bool StaticChildren::runs_otherwise(std::size_t index) const {
-  const auto& spec = ctx_.config.static_children[index];
+  const auto& spec = sections_[index];
   const auto* child = registry_.winner(spec.id);
-  return child != nullptr && differs(*child->spec, spec, spec_hashes_[index], value_of(spec.id));
+  return child != nullptr && differs(*child->spec, spec, sections_.hash_at(index), value_of(spec.id));
 }
 
 /// A section counts as removed only when a node whose file had it is back without it, and none is absent.
 StaticChildren::Section StaticChildren::section_behind(const StaticValue& value,
-                                                       const FormerDeclarers& former) const {
+                                                       const FormerDeclarers& former) {
   const auto* child = registry_.winner(value.id);
   if (child == nullptr || is_started_by_hand(*child->spec, &value) || somebody_declares(value.id))
     return Section::irrelevant;
   if (from_file_.contains(value.id) && !registry_.restored_seen().contains(child->uid))
     return Section::irrelevant;
-  if (former.is_absent(hash64(value.id))) return Section::absent;
+  const auto hash = hash64(value.id);
+  if (former.longest_absent(hash)) return Section::absent;
   if (value.spec_hash == kSectionRemoved && !value.stopped) return Section::removed;
-  if (former.is_replaced(hash64(value.id)))
+  if (value.awaits && !former.is_back(value.awaits)) return Section::absent;
+  if (value.awaits || former.is_replaced(hash))
     return value.stopped || value.spec_hash != kApplied ? Section::replaced : Section::removed;
   if (value.stopped) return Section::absent;  // its writer has only stopped an earlier child
   const auto name = value.writer.name();
-  bool may_return = false;
-  for (const auto& [node, member] : membership_.members()) {
-    if (node.name() != name) continue;
-    if (membership_.is_up(node)) return Section::removed;
-    may_return = may_return || !membership_.has_left(node);
-  }
-  const bool is_back =
-      name == ctx_.self().name() || (!may_return && std::ranges::count(former_names_, name) != 0);
-  return is_back ? Section::removed : Section::absent;
+  const auto may_return = [&](const auto& member) {
+    return member.first.name() == name && !membership_.has_left(member.first);
+  };
+  const bool is_former_self =
+      std::ranges::count(former_names_, name) != 0 && std::ranges::none_of(membership_.members(), may_return);
+  if (!is_former_self && !former.is_back(value.writer)) return Section::absent;
+  // This node has not seen the writer go. A node that has may know of an absent one, and needs time to write
+  // that.
+  const auto judged_at = view_.since + 2 * Duration(ctx_.config.sync_interval);
+  if (from_file_.contains(value.id) || ctx_.now >= judged_at) return Section::removed;
+  view_.check_again = judged_at;
+  return Section::irrelevant;
 }
 
 template <class InFile, class WithoutFile>
-bool StaticChildren::go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file) {
-  if (!in_slices(pass.next, spec_hashes_.size(), count, in_file)) return false;
+bool StaticChildren::go_through(SectionPass& pass, std::size_t count, InFile in_file,
+                                WithoutFile without_file) {
+  if (!in_slices(pass.next, sections_.size(), count, in_file)) return false;
   const FormerDeclarers former(membership_.members(), ctx_.self(), membership_.self_record().router,
                                !ctx_.config.follow_files);
-  if (!is_first_node() && former_names_.empty() && !former.any_replaced()) return true;
+  if (!is_first_node() && former_names_.empty() && former.empty()) return true;
   auto it = values_.upper_bound(pass.last_value);
   for (; count > 0 && it != values_.end(); --count, ++it) {
-    without_file(it->second, section_behind(it->second, former));
+    without_file(it->second, former);
     pass.last_value = it->first;
   }
   return it == values_.end();
@@ -274,7 +262,7 @@ void StaticChildren::tell_changes(FileChanges found) {
 /// A durable child goes on from its state, with the spec that the file has now. False: it is none, or of
 /// another type, which could not read that.
 bool StaticChildren::renew(std::size_t index) {
-  const auto& spec = ctx_.config.static_children[index];
+  const auto& spec = sections_[index];
   const auto* child = registry_.winner(spec.id);
   if (child == nullptr || !child->durable() || !durables_.feed().has_store() ||
       loses_state(*child->spec, spec))
@@ -288,7 +276,7 @@ bool StaticChildren::renew(std::size_t index) {
               spec.id);
     durables_.renew(*child, SpecRecord{requests_.new_uid(), SharedSpec(std::move(wanted)), {}, 1});
   }
-  set(spec.id, spec_hashes_[index], false);
+  set(spec.id, sections_.hash_at(index), false);
   return true;
 }
 
@@ -296,12 +284,8 @@ void StaticChildren::apply(bool by_hand) {
   if (applying_) return static_cast<void>(applying_->is_asked_by_hand |= by_hand && !applying_->by_hand);
   applying_ = Applying{};
   applying_->by_hand = by_hand;
-  applying_->chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
+  applying_->chosen.reserve(sections_.size() + values_.size());  // to move a million would stall
   go_on_applying(kSlice);
-}
-
-void StaticChildren::Applying::end(std::string id) {
-  if (!met.insert(ending.emplace_back(std::move(id)))) ending.pop_back();
 }
 
 void StaticChildren::end_applying() {
@@ -329,11 +313,11 @@ bool StaticChildren::go_on_applying(std::size_t count) {
     return end_applying(), true;
   }
   const auto choose_if_changed = [&](std::size_t index) {
-    const auto& id = ctx_.config.static_children[index].id;
+    const auto& id = sections_[index].id;
     if (runs_otherwise(index) && ours_to_start(id) && !renew(index)) choose(id, false);
   };
-  const auto choose_if_removed = [&](const StaticValue& value, Section section) {
-    if (section == Section::removed && lists_removed(value)) choose(value.id, true);
+  const auto choose_if_removed = [&](const StaticValue& value, const FormerDeclarers& former) {
+    if (section_behind(value, former) == Section::removed && lists_removed(value)) choose(value.id, true);
   };
   if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose_if_removed)) return true;
   applying.pass.reset();
@@ -385,60 +369,81 @@ void StaticChildren::begin() {
   if (durables_.feed().knows_all()) merge_tombstones();  // until then, a later row of the same id may follow
   changed_ = false;
   look_ = Look{};
+  view_.is_new = std::exchange(view_.digest, membership_.view_digest()) != membership_.view_digest();
+  if (view_.is_new) view_.since = ctx_.now;
+  view_.check_again = kNever;
 }
 
 bool StaticChildren::work(std::size_t count) {
-  if (applying_ || (!look_ && !changed_)) return false;
+  if (applying_ || (!look_ && !changed_ && ctx_.now < view_.check_again)) return false;
   if (!look_) begin();
+  std::vector<std::string> revived;
+  const auto check = [&](const StaticValue& value, const FormerDeclarers& former) {
+    check_value(value, former, revived);
+  };
   const bool is_complete =
-      go_through(look_->pass, count, std::bind_front(&StaticChildren::check_section, this),
-                 std::bind_front(&StaticChildren::check_value, this));
-  if (!look_->revived.empty()) requests_.end_all(std::exchange(look_->revived, {}));
+      go_through(look_->pass, count, std::bind_front(&StaticChildren::check_section, this), check);
+  if (!revived.empty()) requests_.end_all(std::move(revived));
   if (!is_complete) return true;
   tell_changes(std::move(std::exchange(look_, std::nullopt)->found));
   return changed_ || applying_;
 }
 
 void StaticChildren::check_section(std::size_t index) {
-  const auto& id = ctx_.config.static_children[index].id;
+  const auto& id = sections_[index].id;
   const bool is_ours = ours_to_start(id);
   if (is_ours) start_if_missing(index);
-  if (!runs_otherwise(index)) return;
+  if (!runs_otherwise(index)) {
+    if (!unapplied_.empty() && registry_.winner(id) != nullptr) unapplied_.erase(hash64(id));
+    return;
+  }
+  unapplied_.insert(hash64(id));
   auto& found = look_->found;
   if (is_ours) found.changed.add(id);
   if (found.sections.size() == FileChanges::kMostSections) return;
   const auto others = std::ranges::count_if(membership_.members(), [&](const auto& one) {
     return is_up(one.second) && one.second.may_declare(hash64(id));
   });
-  found.sections.push_back({id, spec_hashes_[index], static_cast<std::uint32_t>(others) + 1});
+  found.sections.push_back({id, sections_.hash_at(index), static_cast<std::uint32_t>(others) + 1});
 }
 
-void StaticChildren::check_value(const StaticValue& value, Section section) {
+void StaticChildren::check_value(const StaticValue& value, const FormerDeclarers& former,
+                                 std::vector<std::string>& revived) {
   const auto* child = registry_.winner(value.id);
   if (child != nullptr && is_revived(*child->spec, value)) {
     if (!is_first_node() || requests_.is_stopping(*child)) return;
     ctx_.note(LogPart::children, LogLevel::info,
               "is stopped again: a node has started it without knowing of its stop", value.id);
-    return look_->revived.push_back(value.id);
+    return revived.push_back(value.id);
   }
-  // Nodes that join later do not know the former members, so the value keeps this.
+  // Nodes that join later do not know the former members, so the value keeps what this node knows of them.
+  const auto section = section_behind(value, former);
+  if (const auto awaits = section == Section::absent && view_.is_new ? former.to_await(value) : NodeId())
+    set(value.id, value.spec_hash, value.stopped, awaits);
   if (section == Section::replaced) set(value.id, kSectionRemoved, false);
   if (section == Section::removed && lists_removed(value)) look_->found.removed.add(value.id);
   if (section == Section::absent && is_first_node()) look_->found.absent.add(value.id);
 }
 
 void StaticChildren::start_if_missing(std::size_t index) {
-  const auto& spec = ctx_.config.static_children[index];
+  const auto& spec = sections_[index];
   if (registry_.winner(spec.id) != nullptr) {
     const auto* value = value_of(spec.id);
-    if (value == nullptr) renew(index);  // it has outlived all nodes
-    if (value != nullptr && value->spec_hash == kSectionRemoved && !value->stopped)
-      set(spec.id, spec_hashes_[index], false);
+    if (value == nullptr) {
+      renew(index);  // it has outlived all nodes
+    } else if (const bool was_removed = value->spec_hash == kSectionRemoved && !value->stopped;
+               was_removed || value->awaits) {
+      set(spec.id, was_removed ? sections_.hash_at(index) : value->spec_hash, value->stopped);
+    }
     return;
   }
   if (awaits_parent(spec)) return;
-  const auto hash = spec_hashes_[index];
+  const auto hash = sections_.hash_at(index);
   const auto known = values_.find(spec.id);
+  // The stop has the hash of the child's spec, but the section was edited before it.
+  if (known != values_.end() && known->second.stopped && unapplied_.erase(hash64(spec.id)) != 0 &&
+      known->second.spec_hash != kApplied)
+    return set(spec.id, hash, true);
   const bool same = known != values_.end() && known->second.spec_hash == hash;
   const bool stopped = same && (known->second.stopped || erased_elsewhere_.contains(spec.id));
   if (stopped || (spec.durable && durables_.feed().look_for(spec.id))) return;

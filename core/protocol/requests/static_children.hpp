@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,14 +12,14 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/indexes.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"
 #include "core/protocol/report.hpp"
 #include "core/protocol/requests/requests.hpp"
-#include "core/protocol/requests/section_rules.hpp"
+#include "core/protocol/requests/section_pass.hpp"
+#include "core/protocol/requests/sections.hpp"
 
 namespace processhub::protocol {
 
@@ -30,7 +29,7 @@ class StaticChildren {
                  Requests& requests, Durables& durables);
 
   /// Hashes of the declared ids, sorted.
-  const std::vector<std::uint64_t>& declared() const { return declared_; }
+  const std::vector<std::uint64_t>& declared() const { return sections_.ids(); }
   void merge(const StaticValue& value);
   void restore(const RegistryUpdate& file);
   /// A value from a file says nothing about a child that was started after the file was written.
@@ -72,42 +71,22 @@ class StaticChildren {
   bool go_on_applying(std::size_t count);
 
  private:
-  /// Where a way through all of them is: first those of the file, then the values.
-  struct Pass {
-    std::size_t next = 0;      ///< of the file
-    std::string last_value{};  ///< the id of the one looked at last
-  };
   struct Look {
-    Pass pass{};
+    SectionPass pass{};
     FileChanges found{};
-    std::vector<std::string> revived{};
   };
-  struct Applying {
-    std::optional<Pass> pass = Pass{};  ///< none: all are chosen
-    bool by_hand = false;
-    bool is_asked_by_hand = false;  ///< while follow_files applies
-    std::vector<std::string> chosen{};
-    std::deque<std::string> ending{};  ///< the chosen, and what belongs to them
-    TextSet met{};                     ///< those
-    std::size_t next = 0;              ///< of them
-    Slot next_child = 0;               ///< of that one
-    std::uint32_t stop = 0;            ///< the request that ends them; 0: it is not made yet
-
-    void end(std::string id);
-  };
-
   /// What became of the section of a child that no node which is up declares.
   enum class Section : std::uint8_t { irrelevant, absent, replaced, removed };
 
-  /// Calls in_file(index) and without_file(value, section) for the next ones. True: the pass is complete.
+  /// Calls in_file(index) and without_file(value, former declarers) for the next ones. True: the pass is
+  /// complete.
   template <class InFile, class WithoutFile>
-  bool go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
+  bool go_through(SectionPass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
   void choose(const std::string& id, bool is_removed);
   void end_applying();
   bool forget_values(Applying& applying, std::size_t count);
-  void set(const std::string& id, std::uint64_t spec_hash, bool stopped);
-  bool declares(std::string_view id) const;
-  const ChildSpec* section_of(std::string_view id) const;
+  void set(const std::string& id, std::uint64_t spec_hash, bool stopped, NodeId awaits = {});
+  bool declares(std::string_view id) const { return sections_.find(id) != nullptr; }
   bool ours_to_start(const std::string& id) const;
   bool awaits_parent(const ChildSpec& spec);
   bool somebody_declares(const std::string& id) const;
@@ -122,8 +101,9 @@ class StaticChildren {
   const StaticValue* value_of(std::string_view id) const;
   bool runs_otherwise(std::size_t index) const;
   void check_section(std::size_t index);
-  void check_value(const StaticValue& value, Section section);
-  Section section_behind(const StaticValue& value, const FormerDeclarers& former) const;
+  void check_value(const StaticValue& value, const FormerDeclarers& former,
+                   std::vector<std::string>& revived);
+  Section section_behind(const StaticValue& value, const FormerDeclarers& former);
   void tell_changes(FileChanges found);
   bool renew(std::size_t index);
 
@@ -133,13 +113,14 @@ class StaticChildren {
   RegistrySync& registry_sync_;
   Requests& requests_;
   Durables& durables_;
-  std::vector<std::uint64_t> declared_{};
-  std::vector<std::uint64_t> spec_hashes_{};     ///< of the children in the file, in its order
-  std::vector<std::uint64_t> durable_hashes_{};  ///< the same of the durable children, sorted
+  const Sections sections_{ctx_.config.static_children};
   // All are looked at anew after each change, a slice at a time.
   bool changed_ = true;  ///< since that was begun
   std::optional<Look> look_{};
   FileChanges told_{};
+  ViewAge view_{};
+  HashSet<std::uint64_t>
+      unapplied_{};      ///< the hashes of the ids whose children differ from their sections here
   Time absent_since_{};  ///< of `told_.absent`
   std::optional<Applying> applying_{};
   std::map<std::string, StaticValue, std::less<>> values_{};

@@ -63,7 +63,8 @@ struct StaticValue {
   std::uint64_t version = 0;
   NodeId writer{};
   bool is_temporary = false;  ///< the child runs again after a full stop, so no `registry_file` keeps this
-  PROCESSHUB_FIELDS(id, spec_hash, stopped, version, writer, is_temporary)
+  NodeId awaits{};            ///< the absent node that had the section and has been gone longest
+  PROCESSHUB_FIELDS(id, spec_hash, stopped, version, writer, is_temporary, awaits)
 };
 
 /// One row of a node's table. A row that is gone travels as state `released` with epoch 0.
