@@ -93,6 +93,9 @@ struct Meters {
   std::uint64_t members_down = 0;
   std::uint64_t members_left = 0;
   std::uint64_t locks_freed = 0;  ///< by the deadlock timeout
+  std::uint64_t clients_refused = 0;
+  std::uint64_t messages_refused = 0;  ///< of clients, for lack of a right
+  std::uint64_t activations_refused = 0;
 
   KeyCounts<> keyed_sends{};
   Histogram query_time{};  ///< of those that this node has run

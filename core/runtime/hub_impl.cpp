@@ -323,7 +323,8 @@ Metrics Hub::Impl::metrics() const {
          of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt,
          of.workers()->figures().read(), gateway_ ? gateway_->load() : runtime::GatewayLoad(),
          spans_ ? spans_->counts() : SpanCounts(), thread_times_.read(), of.workers()->figures().read_types(),
-         hooks_.topic_load()});
+         hooks_.topic_load(), runtime::read_process_use(of.config().store)});
+    history_.note(metrics, boot_now());
   }
   metrics.node = of.id();
   metrics.hub_id = hub_id_;

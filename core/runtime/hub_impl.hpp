@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/clock.hpp"
 #include "core/base/home_process.hpp"
 #include "core/base/mutex.hpp"
 #include "core/runtime/admin/admin.hpp"
@@ -92,6 +93,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const std::vector<std::string>& masked() const override { return masked_; }
   std::vector<protocol::Concern> concerns() const override;
   std::vector<runtime::RecentFailures> recent_failures() const override;
+  const runtime::FigureHistory* history() const override { return &history_; }
   void note_change(runtime::Change change) override;
   void note_refused(const Principal& who, const Error& why) override;
 
@@ -123,6 +125,7 @@ class Hub::Impl final : public runtime::AdminHub {
   std::shared_ptr<SpanSink> spans_{};  // these two are set before the first node starts
   std::unique_ptr<runtime::Gateway> gateway_{};
   mutable runtime::ThreadTimes thread_times_{};
+  mutable runtime::FigureHistory history_{boot_now()};
   Mutex life_{};  // stop and promote, one at a time
   bool stop_done_ PH_GUARDED_BY(life_) = false;
   // All lives of this hub; a call that began on an earlier one may still be under way in it.

@@ -87,6 +87,8 @@ namespace {
 
 /// How soon we notice that a hub ended by itself.
 constexpr std::chrono::milliseconds kLookAgain{200};
+/// A hub samples its metrics when they are read, and `doctor` needs their history.
+constexpr std::chrono::seconds kBetweenSamples{5};
 /// timeout(1), systemd and terminals signal a process and its group: the same wish, told twice.
 constexpr std::chrono::milliseconds kSameSignal{500};
 /// A loop that takes longer to answer is stuck. Whoever probes waits for a second, mostly.
@@ -164,8 +166,10 @@ std::vector<std::string> Daemon::addresses() const {
 int Daemon::run(Signals& signals, ServiceManager& manager, const std::function<void()>& reload) {
   check_stop_timeout(manager);
   bool terminated = false;
-  while (!terminated) {
+  for (std::uint64_t turn = 1; !terminated; ++turn) {
     manager.look(*hubs_);
+    if (turn % (kBetweenSamples / kLookAgain) == 0)
+      for (const auto& hub : *hubs_) static_cast<void>(hub.metrics());
     const auto woken = signals.wait(kLookAgain);
     if (woken == Signals::Woken::end) break;
     if (woken == Signals::Woken::reload) {

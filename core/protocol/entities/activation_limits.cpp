@@ -19,6 +19,7 @@ constexpr std::uint32_t kLeftToCallsAndCasts = 2;
 Error ActivationLimits::refusal(const char* what, const char* option, std::uint64_t limit) {
   last_refusal_ =
       std::string(ctx_.self().name()) + what + " (" + option + " is " + std::to_string(limit) + ")";
+  ++ctx_.meters.activations_refused;
   refusal_shown_until_ = ctx_.now + std::chrono::seconds(10);
   return {ErrorCode::overloaded, last_refusal_};
 }

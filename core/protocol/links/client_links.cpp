@@ -98,7 +98,7 @@ bool ClientLinks::make_room(const Hello& newcomer) {
 
 void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
   const auto why = "this node has " + std::to_string(kMaxClients) + " clients, which is the limit";
-  if (const auto n = ++refused_as_too_many_; (n & (n - 1)) == 0)
+  if (const auto n = ++ctx_.meters.clients_refused; (n & (n - 1)) == 0)
     ctx_.log(LogPart::clients, LogLevel::warn,
              "refused a client: " + why + " (" + std::to_string(n) + " so far)");
   handshake_.refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), why, 0, false});
@@ -171,6 +171,7 @@ Result<void> ClientLinks::authorize_subscription(std::uint64_t key, std::span<co
 }
 
 const Error& ClientLinks::note_refused(Client& client, const Error& why) {
+  ++ctx_.meters.messages_refused;
   const auto n = ++client.refused;
   if ((n & (n - 1)) == 0)
     ctx_.log(LogPart::clients, LogLevel::warn,

@@ -118,7 +118,6 @@ class ClientLinks {
   std::set<std::pair<RouteId, std::uint64_t>> by_route_{};
   std::vector<std::uint64_t> touched_{};
   std::set<std::pair<Time, std::uint64_t>> due_{};
-  std::uint64_t refused_as_too_many_ = 0;
   std::uint64_t waited_for_ = 0;  ///< by all_gone()
   bool leaving_ = false;
   bool closed_ = false;

@@ -89,6 +89,18 @@ void inspect(AdminAsked& r) {
   r.ok(out);
 }
 
+void metrics(AdminAsked& r) {
+  r.args.done();
+  auto out = to_json(r.hub.metrics());
+  for (const auto& one :
+       r.hub.history() != nullptr ? r.hub.history()->findings() : std::vector<FigureFinding>())
+    out["findings"].push_back({{"check", one.check},
+                               {"text", one.text},
+                               {"advice", one.advice},
+                               {"ago_ms", one.ago / std::chrono::milliseconds(1)}});
+  r.ok(out);
+}
+
 void explain(AdminAsked& r) {
   r.args.done();
   const std::string id(r.subject);
@@ -108,11 +120,6 @@ void explain(AdminAsked& r) {
     if (children.size() < kMostChildren) children.push_back(one.spec.id);
   out["children_total"] = family.size();
   r.ok(out);
-}
-
-void metrics(AdminAsked& r) {
-  r.args.done();
-  r.ok(to_json(r.hub.metrics()));
 }
 
 void events(AdminAsked& r) {

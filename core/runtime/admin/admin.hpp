@@ -142,6 +142,7 @@
 #include "core/protocol/report.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/staged_import.hpp"
+#include "core/runtime/operate/figure_history.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/journal.hpp"
 #include "core/runtime/views/registry_view.hpp"
@@ -184,6 +185,8 @@ class AdminHub : public HubPort {
     return worker_types() != nullptr ? worker_types()->find(type).get() : nullptr;
   }
   /// Of a child or an entity. Null: this node does not know the child, or does not have its type.
+  /// metrics() adds a sample. Null: none is kept.
+  virtual const FigureHistory* history() const { return nullptr; }
   const WorkerClass* worker_class_of(std::string_view id) const {
     const auto child = lookup(id);
     return worker_class(child ? child->spec.type : entity_type_in(id));

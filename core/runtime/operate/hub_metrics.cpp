@@ -32,6 +32,7 @@ class Builder {
   void begin(MetricKind kind, const char* name, const char* help) {
     out_.all.push_back({std::string("processhub_") + name, help, kind, {}});
   }
+  void add(double value) { out_.all.back().series.push_back({{}, value, {}, {}}); }
   void add(const char* label, std::string_view of, double value) {
     out_.all.back().series.push_back({Labels{{label, std::string(of)}}, value, {}, {}});
   }
@@ -57,7 +58,7 @@ class Builder {
  private:
   void one(MetricKind kind, const char* name, const char* help, double value) {
     begin(kind, name, help);
-    out_.all.back().series.push_back({{}, value, {}, {}});
+    add(value);
   }
   Metrics out_{};
 };
@@ -202,6 +203,12 @@ void add_drops(Builder& b, const MetricSources& from) {
             "Casts refused by a full mailbox; drops_total counts each as both dead_letter and "
             "mailbox_full",
             from.workers.refused_casts);
+  const auto& core = from.meters.core;
+  b.begin(MetricKind::counter, "refusals_total",
+          "Refused clients beyond the limit, messages without the right, and activations of entities");
+  b.add("what", "client", core.clients_refused);
+  b.add("what", "message", core.messages_refused);
+  b.add("what", "activation", core.activations_refused);
 }
 
 void add_links(Builder& b, const MetricSources& from) {
@@ -246,6 +253,24 @@ void add_threads(Builder& b, const MetricSources& from) {
   for (const auto& [name, use] : from.threads) b.add("thread", name, std::uint64_t{use.threads});
   b.begin(MetricKind::counter, "thread_cpu_seconds_total", "CPU time of these threads");
   for (const auto& [name, use] : from.threads) b.add("thread", name, seconds(use.cpu));
+}
+
+void add_process(Builder& b, const MetricSources& from) {
+  const auto& use = from.process;
+  const auto gauge = [&b](const char* name, const char* help, std::uint64_t value) {
+    b.gauge(name, help, static_cast<double>(value));
+  };
+  b.begin(MetricKind::counter, "process_cpu_seconds_total", "CPU time of this process");
+  b.add(seconds(use.cpu));
+  gauge("process_open_files", "File descriptors of this process", use.open_files);
+  gauge("process_open_files_limit", "Most file descriptors that this process may open", use.open_files_limit);
+  gauge("process_memory_bytes", "Resident memory of this process", use.memory);
+  gauge("memory_available_bytes",
+        "Memory that is left on the machine, or within the limit of the control group; 0 if unknown",
+        use.memory_available);
+  gauge("store_disk_used_bytes", "Used space on the file system of an SQLite store", use.disk_used);
+  gauge("store_disk_available_bytes", "Free space on the file system of an SQLite store; 0 without one",
+        use.disk_available);
 }
 
 /// By type, because the children that have a host of their own come and go.
@@ -419,6 +444,7 @@ Metrics make_metrics(const MetricSources& from) {
   add_links(b, from);
   add_executor(b, from);
   add_threads(b, from);
+  add_process(b, from);
   add_hosts(b, from);
   add_messages(b, from);
   add_http(b, from);

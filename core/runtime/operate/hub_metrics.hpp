@@ -8,6 +8,7 @@
 #include "core/api/span.hpp"
 #include "core/runtime/hooks/hook_queue.hpp"
 #include "core/runtime/operate/gateway.hpp"
+#include "core/runtime/operate/process_use.hpp"
 #include "core/runtime/operate/thread_times.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "core/store/store.hpp"
@@ -33,6 +34,7 @@ struct MetricSources {
   ThreadUses threads{};
   std::vector<TypeTotals> types{};
   HookQueue::TopicLoad program_topics{};
+  ProcessUse process{};
 };
 
 /// Without node and hub.

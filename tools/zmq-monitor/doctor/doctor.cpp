@@ -95,6 +95,14 @@ void check_concerns(const NodeLook& node, Findings& out) {
             concern.value("check", ""), node.name, concern.value("text", ""), concern.value("advice", ""));
 }
 
+/// What the node has found in the history of its metrics.
+void check_figures(const NodeLook& node, Findings& out) {
+  for (const auto& one : node.answer(kMetrics).value("findings", Json::array()))
+    out.happened(one.value("ago_ms", std::int64_t{0}) * 1'000,
+                 {Severity::warning, one.value("check", ""), node.name, one.value("text", ""),
+                  one.value("advice", "")});
+}
+
 /// Each node lists its sections that differ from their children. If all files agree, all declarers list the
 /// same.
 void check_files(const Examination& of, Findings& out) {
@@ -183,6 +191,7 @@ std::vector<Finding> examine(const Examination& of) {
     if (!node.answered()) continue;
     check_state(node, out);
     check_concerns(node, out);
+    check_figures(node, out);
     check_stuck_workers(node, out);
     check_messages(node, of, out);
   }
