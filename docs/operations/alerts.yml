@@ -70,6 +70,39 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: {{ $labels.node }} keeps dropping messages ({{ $labels.reason }})"
           action: "zmq-monitor doctor says which kind, for which child, and what to do"
+      - alert: ProcessHubPublicationsLost
+        expr: >-
+          sum by (hub, node) (increase(processhub_topic_missed_total[5m])) > 0
+          or sum by (hub, node) (increase(processhub_topic_refused_total[5m])) > 0
+        for: 6m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} keeps losing or refusing publications"
+          action: "zmq-monitor topics shows the pattern and its backlog"
+      - alert: ProcessHubNodesKeepDying
+        expr: max by (hub) (increase(processhub_member_changes_total{change="down"}[15m])) > 2.5
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: nodes have gone down three times in 15 minutes"
+          action: "zmq-monitor doctor names the node; look for the OOM killer in its machine's journal"
+      - alert: ProcessHubNearLimit
+        expr: >-
+          processhub_process_open_files > 0.8 * processhub_process_open_files_limit
+          or (processhub_memory_available_bytes > 0 < 2^31) < processhub_process_memory_bytes * 0.15 / 0.85
+          or (processhub_store_disk_available_bytes > 0 < 2^31) < processhub_store_disk_used_bytes / 9
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} is running out of file descriptors, memory or disk space"
+          action: "zmq-monitor doctor says which"
+      - alert: ProcessHubNodeDiffers
+        expr: >-
+          (processhub_process_memory_bytes > 2^30) > on (hub) group_left 4 * quantile by (hub) (0.5, processhub_process_memory_bytes)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} uses four times the memory of the other nodes"
+          action: "zmq-monitor hot --by state shows the largest workers"
       - alert: ProcessHubWorkersCrash
         expr: sum by (hub, node) (increase(processhub_worker_crashes_total[5m])) > 5
         labels: {severity: warning}

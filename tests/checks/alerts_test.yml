@@ -55,6 +55,31 @@ tests:
           - {labels: '{alertname="ProcessHubMessagesDropped",node="a"}', value: 1}
           - {labels: '{alertname="ProcessHubViewsDiffer"}', value: 1}
 
+  - name: something is lost, repeats, nears its limit, or differs
+    interval: 1m
+    input_series:
+      - {series: 'processhub_topic_missed_total{hub="shop",node="a",where="client"}', values: '0+5x30'}
+      - {series: 'processhub_topic_missed_total{hub="shop",node="b",where="client"}', values: '0x9 5x20'}
+      - {series: 'processhub_member_changes_total{hub="shop",node="a",change="down"}', values: '0x3 1 2 3x24'}
+      - {series: 'processhub_member_changes_total{hub="other",node="x",change="down"}', values: '0x3 1x26'}
+      - {series: 'processhub_process_open_files{hub="shop",node="a"}', values: '900x30'}
+      - {series: 'processhub_process_open_files_limit{hub="shop",node="a"}', values: '1024x30'}
+      - {series: 'processhub_process_memory_bytes{hub="shop",node="a"}', values: '100000000x30'}
+      - {series: 'processhub_process_memory_bytes{hub="shop",node="b"}', values: '100000000x30'}
+      - {series: 'processhub_process_memory_bytes{hub="shop",node="c"}', values: '2000000000x30'}
+      - {series: 'processhub_memory_available_bytes{hub="shop",node="c"}', values: '100000000x30'}
+      - {series: 'processhub_store_disk_used_bytes{hub="shop",node="b"}', values: '900000000000x30'}
+      - {series: 'processhub_store_disk_available_bytes{hub="shop",node="b"}', values: '50000000000x30'}
+    promql_expr_test:
+      - expr: 'count by (alertname, node) (ALERTS{alertstate="firing"})'
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="ProcessHubPublicationsLost",node="a"}', value: 1}
+          - {labels: '{alertname="ProcessHubNodesKeepDying"}', value: 1}
+          - {labels: '{alertname="ProcessHubNearLimit",node="a"}', value: 1}
+          - {labels: '{alertname="ProcessHubNearLimit",node="c"}', value: 1}
+          - {labels: '{alertname="ProcessHubNodeDiffers",node="c"}', value: 1}
+
   - name: a node is down from 1m to 5m
     interval: 15s
     input_series:

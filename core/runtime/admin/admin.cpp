@@ -86,6 +86,7 @@ void inspect(AdminAsked& r) {
       concern["text"] = concern["text"].get<std::string>() + " (" + trouble + ")";
   out["sockets"] = to_json(r.connections);
   out.update(insight::troubles_of_workers(r.hub));
+  out["handlers"] = insight::handlers_by_type(r.hub);
   r.ok(out);
 }
 

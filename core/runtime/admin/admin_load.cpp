@@ -85,6 +85,17 @@ Json troubles_of_workers(const AdminHub& hub) {
   return out;
 }
 
+Json handlers_by_type(const AdminHub& hub) {
+  auto out = Json::object();
+  for (const auto& name :
+       hub.worker_types() != nullptr ? hub.worker_types()->names() : std::vector<std::string>()) {
+    auto& messages = out[name] = Json::array();
+    for (const auto& handler : hub.worker_class(name)->handlers)
+      if (!has_system_prefix(handler.name)) messages.push_back(handler.name);
+  }
+  return out;
+}
+
 void types(AdminAsked& r) {
   r.args.done();
   auto out = Json::array();

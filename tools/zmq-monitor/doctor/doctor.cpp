@@ -202,6 +202,8 @@ std::vector<Finding> examine(const Examination& of) {
   check_children(of, out);
   check_timeouts(of, out);
   check_outcomes(of, out);
+  check_repeats(of, out);
+  check_outliers(of, out);
   return out.take();
 }
 

@@ -109,5 +109,7 @@ void check_journals(const Examination& of, Findings& out);
 void check_timeouts(const Examination& of, Findings& out);
 /// Worker types, workflow types and HTTP statuses with a large share of failures.
 void check_outcomes(const Examination& of, Findings& out);
+void check_repeats(const Examination& of, Findings& out);
+void check_outliers(const Examination& of, Findings& out);
 
 }  // namespace processhub::monitor
