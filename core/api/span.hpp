@@ -28,6 +28,7 @@ struct Span {
   std::string child{};
   std::string error{};  ///< empty: it has succeeded
   std::vector<std::pair<const char*, std::string>> attributes{};
+  unsigned http_status = 0;  ///< of a request to the gateway
 
   template <class T>
   void end_with(const Result<T>& outcome, Time now) {

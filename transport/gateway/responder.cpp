@@ -7,6 +7,18 @@
 
 namespace processhub::gateway {
 
+namespace {
+
+/// By OpenTelemetry's conventions, a status below 500 is no failure of the server.
+void note_status(Span& span, unsigned status) {
+  span.http_status = status;
+  if (status >= 500 && span.error.empty()) span.error = std::to_string(status);
+  if (status < 500 && !span.error.empty())
+    span.attributes.emplace_back("processhub.error", std::exchange(span.error, {}));
+}
+
+}  // namespace
+
 Result<std::chrono::milliseconds> parse_timeout(std::string_view text) {
   auto time = config::parse_duration(text);
   if (!time) return {ErrorCode::invalid, "timeout: " + time.error().message};
@@ -30,15 +42,18 @@ Responder::Responder(const Hub::Impl& hub, Redactor& redactor, std::string_view 
   const std::string method(exchange_->method);
   span_ = Span{trace_, parent, Span::Kind::server, method + " /v1/" + std::string(verb), boot_now()};
   span_->child = shortened(id);
-  span_->attributes = {{"http.request.method", method}, {"url.path", shortened(exchange_->path)}};
+  span_->attributes = {{"http.request.method", method},
+                       {"url.path", shortened(exchange_->path)},
+                       {"url.scheme", hub.node().config().gateway_certificate.empty() ? "http" : "https"}};
 }
 
 bool Responder::finish(Result<Bytes>& answer, bool /*may_run_callbacks*/) {
+  auto response = response_to(answer);
   if (span_) {
     span_->end_with(answer, boot_now());
+    note_status(*span_, response.status);
     spans_->record(std::move(*span_));
   }
-  auto response = response_to(answer);
   if (has_ignored_key_) response.headers.emplace_back("Idempotency-Key-Ignored", "true");
   exchange_->respond(std::move(response));
   return true;

@@ -24,6 +24,9 @@ Json span_json(const Span& span, std::chrono::nanoseconds wall_lead) {
   if (!span.child.empty()) attributes.push_back(attribute("processhub.child", span.child));
   if (!span.error.empty()) attributes.push_back(attribute("error.type", span.error));
   for (const auto& [key, value] : span.attributes) attributes.push_back(attribute(key, value));
+  if (span.http_status != 0)
+    attributes.push_back(
+        {{"key", "http.response.status_code"}, {"value", {{"intValue", std::to_string(span.http_status)}}}});
   Json out{{"traceId", hex_of(span.trace.id)},
            {"spanId", hex_of(span.trace.span)},
            {"name", span.name},

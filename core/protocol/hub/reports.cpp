@@ -28,8 +28,12 @@ ChildReport report_child(Parts& hub, const std::string& id) {
   out.uid = child->uid.str();
   out.origin = std::string(child->uid.origin.name());
   out.first = names_of(child->spec->first);
-  out.owners = names_of(child->owners());
-  hub.owners.explain(*child, out);
+  if (!child->is_entity()) {
+    out.owners = names_of(child->owners());
+    hub.owners.explain(*child, out);
+  } else if (const auto owner = hub.placement.facts().partitions().owner_of(id)) {
+    out.owners = {std::string(owner.name())};  // of its partition, which no strategy places
+  }
   if (child->value->placement) out.wish = std::string(child->value->placement.name());
   out.epoch = child->highest_epoch();
   if (child->value->failed) out.failure = child->value->why;

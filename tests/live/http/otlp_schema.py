@@ -3,13 +3,13 @@
 import re
 
 TEXT, NANOSECONDS, SPAN_ID = '(?s).*', '[1-9][0-9]{0,18}', '[0-9a-f]{16}'
-ATTRIBUTES = [{'key': TEXT, 'value': {'stringValue': TEXT}}]
+ATTRIBUTES = [{'key': TEXT, 'value': {'stringValue': TEXT, 'intValue': '[0-9]+'}}]
 SPAN = {'traceId': '[0-9a-f]{32}', 'spanId': SPAN_ID, 'parentSpanId': SPAN_ID, 'name': TEXT,
         'kind': range(1, 6), 'startTimeUnixNano': NANOSECONDS, 'endTimeUnixNano': NANOSECONDS,
         'traceState': TEXT, 'attributes': ATTRIBUTES, 'status': {'code': range(3), 'message': TEXT}}
 REQUEST = {'resourceSpans': [{'resource': {'attributes': ATTRIBUTES},
                               'scopeSpans': [{'scope': {'name': TEXT, 'version': TEXT}, 'spans': [SPAN]}]}]}
-OPTIONAL = {'parentSpanId', 'status', 'traceState'}
+OPTIONAL = {'parentSpanId', 'status', 'traceState', 'stringValue', 'intValue'}
 
 
 def check(value, schema=REQUEST):

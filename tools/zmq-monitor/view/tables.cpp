@@ -243,6 +243,7 @@ void print_choice(std::ostream& out, const Json& child) {
 
 /// The nodes it could run on, best first, and the others.
 void print_candidates(std::ostream& out, const Json& child) {
+  if (child.value("candidates", Json::array()).empty()) return;
   TextTable table({"  CANDIDATE", "SCORE", field(child, "distribution") + " SAYS"});
   for (const auto& one : child.value("candidates", Json::array())) {
     auto why = field(one, "why");

@@ -239,7 +239,9 @@ void ClusterWatch::publish(ClusterLook&& look) {
   std::vector<Json> events;
   for (const auto& node : look.nodes) {
     if (!node.answered()) continue;
-    auto& story = stories_.at(life_of(node));
+    const auto known = stories_.find(life_of(node));
+    if (known == stories_.end()) continue;  // it has restarted during this poll
+    auto& story = known->second;
     read_events(node, story, events);
     of.journals.emplace_back(node.name, Json{{"events", story.recent}});
   }
