@@ -16,7 +16,9 @@
 #include <thread>
 
 #include "core/base/text/shown_text.hpp"
+#include "processhub/topic.hpp"
 #include "tools/hubctl/line/command_line.hpp"
+#include "tools/zmq-monitor/bus/topics_view.hpp"
 #include "tools/zmq-monitor/load/load_views.hpp"
 #include "tools/zmq-monitor/tail/tail.hpp"
 #include "tools/zmq-monitor/top/top_watch.hpp"
@@ -71,6 +73,13 @@ std::vector<hubctl::VerbRule> rules() {
        0,
        {limit},
        {}},
+      {"topics",
+       "[PATTERN]",
+       "the subscribed patterns, with their subscribers, rates, backlog and losses",
+       0,
+       1,
+       {limit},
+       {"topics", "topics 'orders.>'"}},
       {"views",
        "",
        "the membership as each node sees it, with disagreements and one-way links",
@@ -186,6 +195,14 @@ int run_slow(const Command& command, const LookOptions& options) {
   return show(command, rows, [&](std::ostream& out) { print_slow(out, rows); });
 }
 
+int run_topics(const Command& command, const LookOptions& options) {
+  const auto pattern = command.words.empty() ? ">" : command.words[0];
+  if (const auto good = check_topic_pattern(pattern); !good)
+    return fail({ErrorCode::invalid, "topics: " + good.error().message}, kUsage);
+  return show_rows(command, measure(options, topics_question(pattern, kMostPatterns), topics_view),
+                   print_topics);
+}
+
 int run_links(const Command& command, const LookOptions& options) {
   auto look = hubctl::look_at(options, look_questions());
   if (!look) return fail(look.error(), kNobody);
@@ -280,6 +297,7 @@ const std::map<std::string, Run>& runs() {
       {"hosts", run_view<hosts_view, print_hosts>},
       {"hot", run_hot},
       {"slow", run_slow},
+      {"topics", run_topics},
       {"links", run_links},
       {"registry-diff", run_registry_diff},
       {"explain", run_explain},

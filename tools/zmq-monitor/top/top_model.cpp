@@ -33,7 +33,7 @@ void fold(std::string line, std::size_t width, std::vector<std::string>& out) {
 
 /// A command's name and the page it leads to; in the order of Sight.
 constexpr std::array kSights = {"nodes",  "children", "explain", "views",    "locks", "links",
-                                "doctor", "events",   "hosts",   "messages", "slow"};
+                                "doctor", "events",   "hosts",   "messages", "slow",  "topics"};
 
 std::string title_of(const Wish& wish) {
   std::string name = kSights.at(static_cast<std::size_t>(wish.sight));
@@ -79,7 +79,7 @@ const std::vector<std::string>& TopModel::help() {
       "                 W lag, P gaps, A incarnation",
       "  of children    Id Type tAg Node Role State gEneration",
       ":                nodes, children [NODE], explain ID, views, locks, links,",
-      "                 messages, slow, hosts, doctor, events [ID|NODE], q",
+      "                 messages, slow, topics, hosts, doctor, events [ID|NODE], q",
       "",
       "LAGms  longest wait of the node's loop    MBOX  messages in mailboxes",
       "DROP   messages that were dropped         GAP   publications repaired",

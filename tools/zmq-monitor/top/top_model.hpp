@@ -23,7 +23,8 @@ enum class Sight : std::uint8_t {
   events,
   hosts,
   messages,
-  slow
+  slow,
+  topics
 };
 constexpr bool is_table(Sight sight) { return sight <= Sight::children; }
 

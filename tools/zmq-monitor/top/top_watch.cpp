@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "core/runtime/operate/signals.hpp"
+#include "tools/zmq-monitor/bus/topics_view.hpp"
 #include "tools/zmq-monitor/load/load_views.hpp"
 #include "tools/zmq-monitor/view/tables.hpp"
 
@@ -26,6 +27,8 @@ std::vector<Question> questions_of(const Wish& wish) {
       return look_questions_and({journal_question(wish.subject)});
     case Sight::slow:
       return look_questions_and({{"slow"}});
+    case Sight::topics:
+      return look_questions_and({topics_question(">", kMostPatterns)});
     case Sight::nodes:
     case Sight::messages:
     case Sight::views:
@@ -142,6 +145,9 @@ void TopWatch::fill(Picture& picture, const ClusterLook& look, double seconds) {
       break;
     case Sight::slow:
       print_slow(out, slow_view(answers_of(look, look_questions().size()), kDefaultRows));
+      break;
+    case Sight::topics:
+      print_topics(out, topics_view(before_, look, seconds, look_questions().size()));
       break;
     case Sight::hosts:
       print_hosts(out, hosts_view(look));

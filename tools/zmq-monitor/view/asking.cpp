@@ -97,6 +97,17 @@ Result<Json> find_hottest(const LookOptions& options, const std::string& what, c
   return hot_view(answers_of(*look, 0), what, by);
 }
 
+Result<Json> measure(const LookOptions& options, const Question& question, RateView view) {
+  const auto began = Clock::now();
+  const auto before = hubctl::look_at(options, {question});
+  if (!before) return before.error();
+  std::this_thread::sleep_until(began + kSecondLook);
+  const std::chrono::duration<double> seconds = Clock::now() - began;
+  const auto now = hubctl::look_at(options, {question});
+  if (!now) return now.error();
+  return view(*before, *now, seconds.count(), 0);
+}
+
 Result<Examination> look_twice(const LookOptions& options) {
   const auto began = Clock::now();
   auto before = hubctl::look_at(options, look_questions());

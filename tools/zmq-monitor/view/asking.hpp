@@ -50,4 +50,9 @@ Result<Diagnosis> find_out(const LookOptions& options);
 /// The same of two looks that there are; `now` has the journals behind the questions of every view.
 Examination examination_of(ClusterLook before, ClusterLook now, double seconds);
 
+/// What `view` makes of two answers to one question, a second apart.
+using RateView = Json (*)(const ClusterLook& before, const ClusterLook& now, double seconds,
+                          std::size_t answer);
+Result<Json> measure(const LookOptions& options, const Question& question, RateView view);
+
 }  // namespace processhub::monitor
