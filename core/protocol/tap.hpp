@@ -33,6 +33,9 @@ struct Tapped {
   Token token = 0;          ///< of a call and its reply, with the node that made the call
   std::string_view body{};  ///< what a user's handler gets, or the answer
   const Trace* trace = nullptr;
+  std::string_view sender{};  ///< the worker that has queued it, if that is known
+  bool is_sent = false;       ///< it comes from, or goes to, the store's inbox
+  bool is_extra = false;      ///< a stage that only watchers of the users' messages get
 };
 
 /// Where to. Must not call back.
@@ -54,7 +57,7 @@ Tapped tapped(Hop hop, NodeId peer, const TopicNews& news);
 Tapped tapped(Hop hop, NodeId peer, const Message& message);
 template <class M>
 Tapped tapped(Hop hop, NodeId peer, const M&) {
-  return {hop, M::name, peer, {}, {}, {}, 0, {}, nullptr};
+  return {hop, M::name, peer};
 }
 
 }  // namespace processhub::protocol

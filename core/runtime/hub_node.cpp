@@ -13,6 +13,7 @@
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/no_network.hpp"
 #include "core/runtime/operate/signals.hpp"
+#include "core/worker/running_code.hpp"
 
 namespace processhub::runtime {
 
@@ -234,7 +235,16 @@ void HubNode::observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& 
     trace_cast(*shared_.spans, trace, sent.id, sent.message);
   const std::string_view kind = answer ? "call" : "cast";
   if (tap_.open())
-    tap_.note({protocol::Hop::queued, kind, {}, sent.id, sent.message, {}, 0, sent.body, trace.get()});
+    tap_.note({protocol::Hop::queued,
+               kind,
+               {},
+               sent.id,
+               sent.message,
+               {},
+               0,
+               sent.body,
+               trace.get(),
+               running_code.child != nullptr ? running_code.child->spec.id : std::string_view()});
   if (trace && is_logged)
     shared_.log.debug(LogPart::workers, std::string(kind) + " " + std::string(sent.message) + " to '" +
                                             std::string(sent.id) + "', trace " + trace->str());

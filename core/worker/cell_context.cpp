@@ -88,6 +88,16 @@ void raise_concern(const CellContext& of, WorkerConcerns::Kind kind, protocol::C
     of.services().warn(concern.text + "; " + concern.advice);
 }
 
+void tap_queued(const CellContext& of, protocol::Tapped what) {
+  auto& services = of.services();
+  auto* tap = services.options().tap;
+  if (tap == nullptr || services.closing() || !tap->open()) return;
+  what.hop = protocol::Hop::queued;
+  what.sender = of.id();
+  what.is_extra = true;
+  tap->note(what);
+}
+
 void CellContext::publish_typed(std::string_view topic, std::string_view message, Bytes body,
                                 PublishOptions options, processhub::detail::LabelledBody labelled) {
   if (given_up()) return;
@@ -95,6 +105,7 @@ void CellContext::publish_typed(std::string_view topic, std::string_view message
     throw std::invalid_argument(good.error().message);
   auto found = services().subscriptions().copies_of(topic, message, body, labelled);
   if (!found) throw std::invalid_argument(found.error().message);
+  tap_queued(*this, {.kind = "topic", .message = message, .topic = topic, .body = body});
   auto copies = std::move(*found);
   if (copies && durable_ && !mutated(Mutation::copy_misses_save)) {
     for (const auto& receiver : copies->receivers) send_raw(receiver, message, copies->body, {});

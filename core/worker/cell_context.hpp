@@ -205,6 +205,8 @@ class CellContext : public WorkerContext {
 
 /// Logs the concern once, and keeps it for `doctor`.
 void raise_concern(const CellContext& of, WorkerConcerns::Kind kind, protocol::Concern concern);
+/// Shows a message that does not pass NodeIngress to whoever watches.
+void tap_queued(const CellContext& of, protocol::Tapped what);
 
 /// For the library's own casts, which wait for no save.
 inline void cast_at_once(const CellContext& from, std::string_view to, std::string_view name, Bytes&& body) {

@@ -75,7 +75,6 @@ class WorkerEngine final : public WorkerServices, public std::enable_shared_from
   TurnGate& gate() { return gate_; }
   WorkerTable& table() { return table_; }
   const Admission& admission() const { return admission_; }
-  bool closing() const { return closing_.load(std::memory_order_relaxed); }
   bool on_loop_thread() const {
     return loop_thread_.load(std::memory_order_relaxed) == std::this_thread::get_id();
   }
@@ -113,7 +112,6 @@ class WorkerEngine final : public WorkerServices, public std::enable_shared_from
   Admission admission_;
   HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the shared setup of each class
   std::map<const WorkerClass*, ViewType> views_{};  ///< loop thread; turns read the values
-  std::atomic<bool> closing_{false};
   std::atomic<std::thread::id> loop_thread_{};
 };
 

@@ -206,6 +206,7 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
   }
   if (durable_) {
     if (!durable_->admit_effect()) return;
+    tap_queued(*this, {.child = to, .message = message, .body = envelope.body, .is_sent = true});
     store::Message sent{std::string(to),  0, {}, std::move(envelope.message), std::move(envelope.body),
                         envelope.after_us};
     if (!key.empty()) sent.set_key({}, key, durable_->key_retention());

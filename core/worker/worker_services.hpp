@@ -2,6 +2,7 @@
 // reports. It knows no worker, so a part that has only this cannot schedule or end one. Any thread.
 #pragma once
 
+#include <atomic>
 #include "core/api/span.hpp"
 #include "core/api/subscriptions.hpp"
 #include "core/protocol/tap.hpp"
@@ -56,6 +57,7 @@ class WorkerServices {
   EventPort& port() { return port_; }
   WorkerCounters& counters() { return counters_; }
   WorkerConcerns& concerns() { return concerns_; }
+  bool closing() const { return closing_.load(std::memory_order_relaxed); }
   Duration uptime() const { return executor_->now() - began_; }
   const MemberHandlers& members() const { return members_; }
   SlowCalls& slow_calls() { return slow_calls_; }
@@ -93,6 +95,7 @@ class WorkerServices {
   SlowCalls slow_calls_{};
   BlockingJobs blocking_jobs_{*executor_, limits_.blocking_threads};
   WorkerConcerns concerns_{};
+  std::atomic<bool> closing_{false};
   MemberHandlers members_{};
   Mutex warnings_mutex_{};
   Time warnings_since_ PH_GUARDED_BY(warnings_mutex_){};

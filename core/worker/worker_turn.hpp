@@ -127,7 +127,7 @@ class WorkerTurn {
   void watch_handler(const protocol::PostedMessage& message, const HandlerEntry* handler, Delivery& delivery);
   void on_handler_returned();
   bool is_for_raw_handler(protocol::PostedMessage& message);
-  void note_handled(const protocol::PostedMessage& message);
+  void note_handled(const protocol::PostedMessage& message, bool is_sent = false);
   void judge_inline(Duration took, const HandlerEntry& handler);
   StopReason stop_reason() const;
   void save_durable(DurableTurn& durable, bool is_last);

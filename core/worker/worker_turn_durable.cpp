@@ -110,7 +110,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   auto& message = *run.message;
   const bool takes_snapshot =
       run.is_transaction() && durable.needs_snapshot(run, cell_->has_work_in_memory());
-  note_handled(message);
+  note_handled(message, run.way == HandlerRun::Way::sent);
   auto measured = measure(message, run.handler);
   if (run.waited > Duration(0)) add_wait_in_store(measured, run.waited);
   const TraceScope scope(measured.timing ? measured.timing->trace : Trace());

@@ -19,12 +19,21 @@ Trace trace_in_handler(const protocol::PostedMessage& message) {
 }  // namespace
 
 /// Shows the message to whoever watches, and logs it if it has a trace.
-void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
+void WorkerTurn::note_handled(const protocol::PostedMessage& message, bool is_sent) {
   if (auto* tap = engine_.options().tap; tap != nullptr && !engine_.closing() && tap->open()) {
     const auto kind = message.topic() != nullptr ? "topic" : wants_answer(message) ? "call" : "cast";
     const auto topic = message.shared ? std::string_view(message.shared->topic) : std::string_view();
-    tap->note({protocol::Hop::handled, kind, message.reply.origin, cell_->id(), message.message, topic,
-               message.reply.token, message.content(), message.trace.get()});
+    tap->note({protocol::Hop::handled,
+               kind,
+               message.reply.origin,
+               cell_->id(),
+               message.message,
+               topic,
+               message.reply.token,
+               message.content(),
+               message.trace.get(),
+               {},
+               is_sent});
   }
   if (message.trace)
     engine_.report(protocol::LogLevel::debug,

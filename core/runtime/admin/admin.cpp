@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/api/schemas.hpp"
 #include "core/api/system_messages.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
@@ -131,6 +132,20 @@ void events(AdminAsked& r) {
   r.ok(to_json(r.hub.journal().read(after, limit, child)));
 }
 
+/// If this node knows the type of the message.
+void name_fields(Tap::Entry& entry, const AdminHub& hub) {
+  const auto* type = entry.child.empty() ? nullptr : hub.worker_class_of(entry.child);
+  const auto* handler = type != nullptr ? type->find(entry.message) : nullptr;
+  auto shape = handler != nullptr ? handler->message_shape : nullptr;
+  if (shape == nullptr && !entry.topic.empty() && hub.worker_types() != nullptr)
+    shape = shape_of_publication(entry.message, *hub.worker_types());
+  if (shape == nullptr) return;
+  auto body = json_to_show(entry.body);
+  if (!body) return;
+  add_names(*body, shape);
+  entry.body = bytes_of(*body);
+}
+
 void tap(AdminAsked& r) {
   const auto watcher = r.args.take("watcher").value_or(Json());
   const auto most = r.args.count("most").value_or(400);
@@ -138,10 +153,13 @@ void tap(AdminAsked& r) {
   filter.child = r.args.text_or("child", {});
   filter.kind = r.args.text_or("kind", {});
   filter.topic = r.args.text_or("topic", {});
+  filter.is_for_users = r.args.flag_or("users", false);
   r.args.done();
   if (!watcher.is_number_unsigned()) r.args.refuse("watcher", "must be a number");
-  const auto read = r.hub.tap().read(watcher.get<std::uint64_t>(), filter, most, boot_now());
+  auto read = r.hub.tap().read(watcher.get<std::uint64_t>(), filter, most, boot_now());
   if (!read) return r.fail(read.error());
+  if (filter.is_for_users)
+    for (auto& entry : read->entries) name_fields(entry, r.hub);
   r.ok(to_json(*read));
 }
 

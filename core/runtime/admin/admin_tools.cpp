@@ -241,7 +241,7 @@ Json to_json(const Tap::Read& read) {
   for (const auto& m : read.entries) {
     messages.push_back({m.time_us, std::string(protocol::to_string(m.hop)), m.kind, m.peer, m.child,
                         m.message, m.topic, m.token, m.trace, m.size,
-                        Json::binary({m.body.begin(), m.body.end()})});
+                        Json::binary({m.body.begin(), m.body.end()}), m.sender});
   }
   return {{"messages", std::move(messages)}, {"dropped", read.dropped}};
 }

@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <optional>
 #include <utility>
 
+#include "core/api/sending.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/base/clock.hpp"
+#include "processhub/message.hpp"
 #include "processhub/topic.hpp"
 
 namespace processhub::runtime {
@@ -26,10 +30,26 @@ Tap::Entry entry_of(const protocol::Tapped& what) {
   out.message = what.message;
   out.topic = what.topic;
   out.token = what.token;
+  out.sender = what.sender;
   if (what.trace != nullptr) out.trace = what.trace->str();
   out.size = what.body.size();
   if (what.body.size() <= Tap::kMostBody) out.body = what.body;
   return out;
+}
+
+/// As the program has written it. None: it is the library's own. `envelope` keeps what the result refers to.
+std::optional<protocol::Tapped> for_users(protocol::Tapped what, SendEnvelope& envelope) {
+  if (what.is_sent) what.kind = "send";
+  if (what.message == kSendMessage && what.hop != protocol::Hop::handled) {
+    auto opened = decode<SendEnvelope>(what.body);
+    if (!opened) return std::nullopt;
+    envelope = std::move(*opened);
+    what.kind = "send";
+    what.message = envelope.message;
+    what.body = envelope.body;
+  }
+  const bool is_users = what.kind == "send" || std::ranges::count(kUsers, what.kind) != 0;
+  return is_users && !has_system_prefix(what.message) ? std::optional(what) : std::nullopt;
 }
 
 }  // namespace
@@ -60,12 +80,16 @@ void Tap::note(const protocol::Tapped& what) {
   }
   const LockGuard lock(mutex_, std::adopt_lock);
   for (auto& watcher : watchers_) {
-    if (!watcher.filter.wants(what)) continue;
+    SendEnvelope envelope;
+    const auto shown = watcher.filter.is_for_users ? for_users(what, envelope)
+                       : what.is_extra             ? std::nullopt
+                                                   : std::optional(what);
+    if (!shown || !watcher.filter.wants(*shown)) continue;
     if (watcher.room == 0) {
       ++watcher.read.dropped;
       continue;
     }
-    watcher.read.entries.push_back(entry_of(what));
+    watcher.read.entries.push_back(entry_of(*shown));
     if (--watcher.room == 0) look_whether_full();
   }
 }
@@ -74,7 +98,8 @@ void Tap::note(const protocol::Tapped& what) {
 void Tap::look_whether_full() {
   full_ = std::all_of(watchers_.begin(), watchers_.end(), [](const Watcher& watcher) {
     const auto& filter = watcher.filter;
-    return watcher.room == 0 && filter.child.empty() && filter.kind.empty() && filter.topic.empty();
+    return watcher.room == 0 && filter.child.empty() && filter.kind.empty() && filter.topic.empty() &&
+           !filter.is_for_users;
   });
 }
 

@@ -24,6 +24,7 @@ struct TapFilter {
   std::string child{};  ///< its id, or the beginning of ids and `*`
   std::string kind{};   ///< call, cast, reply, topic, `hub` (all that hubs say among themselves), or a name
   std::string topic{};  ///< a pattern
+  bool is_for_users = false;  ///< only the users' messages, and a sent one as such
 
   bool wants(const protocol::Tapped& what) const;
 };
@@ -47,6 +48,7 @@ class Tap final : public protocol::TapSink {
     std::string trace{};
     std::uint64_t size = 0;  ///< of the body
     Bytes body{};
+    std::string sender{};
   };
   struct Read {
     std::vector<Entry> entries{};

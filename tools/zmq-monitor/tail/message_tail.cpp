@@ -8,6 +8,7 @@
 
 #include "core/base/text/shown_text.hpp"
 #include "core/runtime/identity.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::monitor {
 
@@ -28,7 +29,8 @@ enum Field : std::size_t {
   kToken,
   kTrace,
   kSize,
-  kBody
+  kBody,
+  kSender  ///< from 0.5 on
 };
 
 /// Which message this is: its trace, or the call's number at the node that made it.
@@ -56,7 +58,16 @@ std::string clock_of(std::int64_t time_us) {
   return out.str();
 }
 
+bool is_of_user(const Json& row) {
+  return is_kind_of_user(row.at(kKind).get<std::string>()) &&
+         !has_system_prefix(row.at(kMessage).get<std::string>());
+}
+
 }  // namespace
+
+bool is_kind_of_user(std::string_view kind) {
+  return kind == "call" || kind == "cast" || kind == "send" || kind == "reply" || kind == "topic";
+}
 
 Json message_of(const std::string& node, const Json& row) {
   Json out{{"time_us", row.at(kTime)}, {"node", node}, {"hop", row.at(kHop)}, {"kind", row.at(kKind)}};
@@ -64,6 +75,8 @@ Json message_of(const std::string& node, const Json& row) {
       {kPeer, "peer"}, {kChild, "child"}, {kMessage, "message"}, {kTopic, "topic"}, {kTrace, "trace"}};
   for (const auto& [column, name] : kTexts)
     if (!row.at(column).get_ref<const std::string&>().empty()) out[name] = row.at(column);
+  if (row.size() > kSender && !row.at(kSender).get_ref<const std::string&>().empty())
+    out["sender"] = row.at(kSender);
   if (row.at(kToken) != 0) out["token"] = row.at(kToken);
   const auto size = row.at(kSize).get<std::size_t>();
   if (size == 0) return out;
@@ -101,6 +114,7 @@ void print_message(std::ostream& out, const Json& message, double since_first_ms
     line << ' ' << hubctl::to_line(message.at("body"));
   else if (message.contains("size"))
     line << ' ' << message.at("size") << " bytes";
+  if (message.contains("sender")) line << " by " << message.at("sender").get<std::string>();
   if (!peer.empty()) line << (hop == "sent" ? " to " : " from ") << peer;
   if (message.contains("token")) line << ' ' << call_number(message.at("token"));
   if (since_first_ms >= 0) line << " +" << std::fixed << std::setprecision(3) << since_first_ms << " ms";
@@ -121,10 +135,14 @@ Result<void> MessageTail::read(News& news) {
                                    {"child", filter_.child},
                                    {"kind", filter_.kind},
                                    {"topic", filter_.topic}}};
+  auto for_users = question;
+  for_users.args["users"] = true;
   std::mutex mutex;
   Result<void> allowed;
   lines_.each(nodes_, [&](hubctl::NodeLook& node, Client& client) {
-    auto answer = hubctl::ask(client, question, options_.patience);
+    auto answer = hubctl::ask(client, filter_.is_for_users ? for_users : question, options_.patience);
+    if (filter_.is_for_users && !answer && answer.error().code == ErrorCode::invalid)  // a node up to 0.4
+      answer = hubctl::ask(client, question, options_.patience);
     const std::lock_guard lock(mutex);
     if (!answer) {
       news.problems.push_back(node.name + ": " + answer.error().message);
@@ -136,7 +154,8 @@ Result<void> MessageTail::read(News& news) {
     }
     if (const auto dropped = answer->value("dropped", std::uint64_t{0}); dropped > 0)
       news.dropped.emplace_back(node.name, dropped);
-    for (const auto& row : answer->at("messages")) news.messages.push_back(message_of(node.name, row));
+    for (const auto& row : answer->at("messages"))
+      if (!filter_.is_for_users || is_of_user(row)) news.messages.push_back(message_of(node.name, row));
   });
   std::stable_sort(news.messages.begin(), news.messages.end(), [](const Json& a, const Json& b) {
     return a.at("time_us").get<std::int64_t>() < b.at("time_us").get<std::int64_t>();

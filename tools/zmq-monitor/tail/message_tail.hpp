@@ -20,11 +20,14 @@ struct MessageFilter {
   std::string child{};  ///< its id, or the beginning of ids and `*`
   std::string kind{};
   std::string topic{};
+  bool is_for_users = false;  ///< without the library's own messages
 };
 
+bool is_kind_of_user(std::string_view kind);
+
 /// {"time_us","node","hop","kind", and of these those that are known: "peer","child","message","topic",
-/// "token","trace","size","body"}, from a node's answer to `tap`. A body that is too long or no msgpack is
-/// left out.
+/// "token","trace","size","body","sender"}, from a node's answer to `tap`. A body that is too long or no
+/// msgpack is left out.
 Json message_of(const std::string& node, const Json& row);
 
 /// How long a message has been under way, by the stations seen so far.

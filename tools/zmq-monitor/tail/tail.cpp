@@ -95,13 +95,19 @@ class EventTail {
   std::map<std::string, std::uint64_t> last_{};  ///< by life
 };
 
+/// JSON keeps the lines that programs know, in which a sent message is a call or cast.
+bool is_for_users(const hubctl::Command& command) {
+  const auto kind = command.get("kind");
+  return kind == "send" || (!command.json && !command.has("all") && (kind.empty() || is_kind_of_user(kind)));
+}
+
 /// Messages of all nodes; what is wrong, or was dropped, goes to stderr.
 class MessagePrinter {
  public:
   MessagePrinter(const hubctl::Command& command, const hubctl::LookOptions& options)
       : json_(command.json),
         tail_(options, {command.get("node"), command.get("child", subject_of(command)), command.get("kind"),
-                        command.get("topic")}) {}
+                        command.get("topic"), is_for_users(command)}) {}
 
   Result<void> follow() {
     MessageTail::News news;
@@ -149,7 +155,8 @@ Result<void> follow_until(Steady::time_point until, std::chrono::milliseconds ev
 hubctl::VerbRule tail_rule() {
   std::vector<hubctl::OptionRule> options = {
       {"for", "TIME", "stop after this time (default: run until interrupted)"},
-      {"messages", "", "show every message that passes through a node, instead of events"}};
+      {"messages", "", "show the messages that pass through the nodes, instead of events"},
+      {"all", "", "with --messages: also the library's own, such as heartbeats"}};
   options.insert(options.end(), filter_options().begin(), filter_options().end());
   return {"tail",
           "[ID|NODE]",
@@ -188,9 +195,9 @@ Result<void> run_tail(const hubctl::Command& command, const hubctl::LookOptions&
     return follow_until(until, kMessagesEvery, printer);
   }
   if (command.has("topic")) return {ErrorCode::invalid, "tail: --topic is for --messages"};
-  for (const char* of_messages : {"call", "cast", "reply", "topic"})
-    if (command.get("kind") == of_messages)
-      return {ErrorCode::invalid, "tail: --kind " + command.get("kind") + " is for --messages"};
+  if (command.has("all")) return {ErrorCode::invalid, "tail: --all is for --messages"};
+  if (is_kind_of_user(command.get("kind")))
+    return {ErrorCode::invalid, "tail: --kind " + command.get("kind") + " is for --messages"};
   if (auto known = check_part(command.get("kind")); !known) return known;
   EventTail tail(command, options);
   return follow_until(until, kEventsEvery, tail);
