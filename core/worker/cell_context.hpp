@@ -207,6 +207,10 @@ class CellContext : public WorkerContext {
 void raise_concern(const CellContext& of, WorkerConcerns::Kind kind, protocol::Concern concern);
 /// Shows a message that does not pass NodeIngress to whoever watches.
 void tap_queued(const CellContext& of, protocol::Tapped what);
+inline void note_flow(const CellContext& of, FlowSampler::Way way, std::string_view other) {
+  if (auto& flows = of.services().flows(); flows.is_open()) [[unlikely]]
+    flows.note(way, of.spec_record().spec.kind->type, other);
+}
 
 /// For the library's own casts, which wait for no save.
 inline void cast_at_once(const CellContext& from, std::string_view to, std::string_view name, Bytes&& body) {

@@ -204,6 +204,7 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
     if (const auto good = check_idempotency_key(key); !good)
       throw std::invalid_argument(good.error().message);
   }
+  note_flow(*this, FlowSampler::Way::to_child, to);
   if (durable_) {
     if (!durable_->admit_effect()) return;
     tap_queued(*this, {.child = to, .message = message, .body = envelope.body, .is_sent = true});

@@ -10,6 +10,7 @@
 #include "core/worker/durable/durable_life.hpp"
 #include "core/worker/event_port.hpp"
 #include "core/worker/executor.hpp"
+#include "core/worker/figures/flow_sampler.hpp"
 #include "core/worker/figures/slow_calls.hpp"
 #include "core/worker/member_handlers.hpp"
 #include "core/worker/priority_proxy.hpp"
@@ -61,6 +62,7 @@ class WorkerServices {
   Duration uptime() const { return executor_->now() - began_; }
   const MemberHandlers& members() const { return members_; }
   SlowCalls& slow_calls() { return slow_calls_; }
+  FlowSampler& flows() { return flows_; }
   BlockingJobs& blocking_jobs() { return blocking_jobs_; }
   void notify(protocol::Event&& event) {
     port_.call([&](WorkerEvents& node) { node.on_event(std::move(event)); });
@@ -93,6 +95,7 @@ class WorkerServices {
   const DurableLife::Limits durable_limits_;
   WorkerCounters counters_{};
   SlowCalls slow_calls_{};
+  FlowSampler flows_{[this] { return executor_->now(); }};
   BlockingJobs blocking_jobs_{*executor_, limits_.blocking_threads};
   WorkerConcerns concerns_{};
   std::atomic<bool> closing_{false};

@@ -35,6 +35,11 @@ void WorkerTurn::note_handled(const protocol::PostedMessage& message, bool is_se
                {},
                is_sent});
   }
+  if (engine_.flows().is_open() && !has_system_prefix(message.message)) {
+    const auto* publication = message.topic();
+    note_flow(*cell_, publication != nullptr ? FlowSampler::Way::from_topic : FlowSampler::Way::handled,
+              publication != nullptr ? publication->topic : std::string_view());
+  }
   if (message.trace)
     engine_.report(protocol::LogLevel::debug,
                    cell_->describe() + " handles " + message.message + ", trace " + message.trace->str());

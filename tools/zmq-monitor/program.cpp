@@ -18,6 +18,7 @@
 #include "core/base/text/shown_text.hpp"
 #include "processhub/topic.hpp"
 #include "tools/hubctl/line/command_line.hpp"
+#include "tools/zmq-monitor/bus/flows_view.hpp"
 #include "tools/zmq-monitor/bus/topics_view.hpp"
 #include "tools/zmq-monitor/load/load_views.hpp"
 #include "tools/zmq-monitor/tail/tail.hpp"
@@ -80,6 +81,13 @@ std::vector<hubctl::VerbRule> rules() {
        1,
        {limit},
        {"topics", "topics 'orders.>'"}},
+      {"flows",
+       "",
+       "who talks to whom: the rates between worker types and topics, measured for a second",
+       0,
+       0,
+       {limit},
+       {}},
       {"views",
        "",
        "the membership as each node sees it, with disagreements and one-way links",
@@ -203,6 +211,10 @@ int run_topics(const Command& command, const LookOptions& options) {
                    print_topics);
 }
 
+int run_flows(const Command& command, const LookOptions& options) {
+  return show_rows(command, measure(options, {"flows"}, flows_view), print_flows);
+}
+
 int run_links(const Command& command, const LookOptions& options) {
   auto look = hubctl::look_at(options, look_questions());
   if (!look) return fail(look.error(), kNobody);
@@ -298,6 +310,7 @@ const std::map<std::string, Run>& runs() {
       {"hot", run_hot},
       {"slow", run_slow},
       {"topics", run_topics},
+      {"flows", run_flows},
       {"links", run_links},
       {"registry-diff", run_registry_diff},
       {"explain", run_explain},

@@ -51,6 +51,8 @@
 //   hot-begin watcher (any number),           {"is_open"}; opens that watcher's window for `hot`, for at
 //             measure_states=false            most 30 s, unless 16 are open
 //   hot       watcher, by="cpu", most=100     {"window_ms","children":[usage],"types":[usage]}; closes it
+//   flows     -                               {"flows":[{"way","type","other","count"}]}, estimated since
+//                                             the first of the requests that are under 5 s apart
 //   slow      -                               [{"child","type","message","ago_ms","total_ms","mailbox_ms"?,
 //                                             "handler_ms","store_ms"?,"error"?,"trace"?}]
 //   inspect-child  id                         {"id","type","node","activity","mailbox","running"?,"timers",

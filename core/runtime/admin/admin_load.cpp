@@ -139,6 +139,25 @@ void hot(AdminAsked& r) {
   r.ok(out);
 }
 
+void flows(AdminAsked& r) {
+  constexpr std::array kWays{"to_type", "to_tag", "to_topic", "from_topic", "handled"};
+  r.args.done();
+  const auto type_of = [&r](const std::string& id) {
+    const auto child = r.hub.lookup(id);
+    return child ? child->spec.type : std::string(entity_type_in(id));
+  };
+  Json out{{"flows", Json::array()}};
+  for (const auto& [edge, count] :
+       r.hub.workers() != nullptr ? (*r.hub.workers())->flows().read(type_of) : FlowSampler::Counts()) {
+    const auto& [way, type, other] = edge;
+    out["flows"].push_back({{"way", kWays.at(static_cast<std::size_t>(way))},
+                            {"type", type},
+                            {"other", storable_text(other)},
+                            {"count", count}});
+  }
+  r.ok(out);
+}
+
 void slow(AdminAsked& r) {
   r.args.done();
   const auto now = boot_now();

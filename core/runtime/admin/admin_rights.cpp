@@ -71,9 +71,11 @@ std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
   constexpr std::array<std::string_view, 6> kListIds{"entities", "messages", "dump", "events", "hot", "slow"};
   if (who.rights.only_subscribes() && std::ranges::count(kListIds, asked.verb) != 0)
     return Error{ErrorCode::refused, std::string(asked.verb) + " lists entities, and needs the right 'read'"};
-  if (asked.verb == "topics" && (who.rights.only_subscribes() || !who.rights.topics.empty()))
+  if ((asked.verb == "topics" || asked.verb == "flows") &&
+      (who.rights.only_subscribes() || !who.rights.topics.empty()))
     return Error{ErrorCode::refused,
-                 "topics lists all patterns, and needs the right 'read' without `ids` or `topics`"};
+                 std::string(asked.verb) +
+                     " lists all patterns, and needs the right 'read' without `ids` or `topics`"};
   if (who.rights.reaches_all() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
   return refusal(who, right, asked.verb, ids_in(asked, true));
 }

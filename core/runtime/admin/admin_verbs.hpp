@@ -105,6 +105,7 @@ void types(AdminAsked& r);
 void hot_begin(AdminAsked& r);
 void hot(AdminAsked& r);
 Json handlers_by_type(const AdminHub& hub);
+void flows(AdminAsked& r);
 void slow(AdminAsked& r);
 void inspect_child(AdminAsked& r);
 void inspect_state(AdminAsked& r);
