@@ -2,7 +2,7 @@
 file(READ "${from}/index.html" page)
 file(READ "${from}/page.css" style)
 set(script "")
-foreach(name IN ITEMS map plots page stored workflows tabs)
+foreach(name IN ITEMS map plots page stored workflows bus tabs)
   file(READ "${from}/${name}.js" part)
   string(APPEND script "${part}\n")
 endforeach()

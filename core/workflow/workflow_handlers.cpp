@@ -28,7 +28,8 @@ struct ShownStep {
   std::optional<WallTime> ended_us{};
   std::uint32_t failures = 0;
   std::string error{};
-  PROCESSHUB_FIELDS(position, name, kind, peer, began_us, due_us, ended_us, failures, error)
+  bool has_succeeded = false;  ///< `error` is then that of an earlier attempt
+  PROCESSHUB_FIELDS(position, name, kind, peer, began_us, due_us, ended_us, failures, error, has_succeeded)
 };
 
 struct ShownWorkflow {
@@ -281,7 +282,8 @@ void WorkflowWorker::list_steps(Delivery& delivery) {
     if (position + kLatest > journal_.steps.size() || (!step.ended && shown.steps.size() < kLatest))
       shown.steps.push_back({position, step.name, std::string(to_string(step.kind)), step.peer, step.began,
                              step.due, step.ended, step.failures,
-                             step.error ? shown_error(*step.error) : step.last_failure});
+                             step.error ? shown_error(*step.error) : step.last_failure,
+                             step.ended && !step.error});
   delivery.named_reply = true;
   detail::answer(delivery, shown);
 }

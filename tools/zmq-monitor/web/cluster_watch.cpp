@@ -41,7 +41,13 @@ Json rows_of(const Examination& of) {
       if (status.contains(name)) row[name] = status.at(name);
     row["up_ms"] = status.value("uptime_ms", 0);
     row["children_total"] = status.value("children_total", 0);
-    add_times(row, same_node(of.before, node), node, of.seconds);
+    const auto* before = same_node(of.before, node);
+    add_times(row, before, node, of.seconds);
+    constexpr const char* kCpu = "processhub_process_cpu_seconds_total";
+    const bool has_cpu = before != nullptr && of.seconds > 0 && metric(*before, kCpu) > 0;
+    row["cpu"] =
+        has_cpu ? Json(std::max(0.0, metric(node, kCpu) - metric(*before, kCpu)) / of.seconds) : Json();
+    row["memory"] = metric(node, "processhub_process_memory_bytes");
   }
   return rows;
 }

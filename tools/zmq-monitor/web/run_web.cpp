@@ -2,15 +2,19 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
+#include <functional>
 #include <iostream>
 
 #include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/ask/child_inspection.hpp"
 #include "tools/hubctl/verbs/view_verbs.hpp"
+#include "tools/zmq-monitor/bus/flows_view.hpp"
+#include "tools/zmq-monitor/bus/topics_view.hpp"
 #include "tools/zmq-monitor/view/asking.hpp"
 #include "tools/zmq-monitor/view/end_signals.hpp"
 #include "tools/zmq-monitor/web/cluster_watch.hpp"
@@ -49,6 +53,32 @@ Result<Json> find_workflows(const LookOptions& options, const WebServer::Query& 
   return hubctl::find_page(*client, request, options.patience);
 }
 
+/// The store lists them by key, so this sorts the first 10,000. Each error costs a request.
+Result<Json> newest_failed(const LookOptions& options, const std::string& type) {
+  constexpr int kMostPages = 10;
+  constexpr std::size_t kMostErrors = 20;
+  auto client = hubctl::connect_to(options.endpoints, options.patience, options.security);
+  if (!client) return client.error();
+  FindRequest request{type, {{"status", "failed"}}, {}, 1'000};
+  std::vector<Json> rows;
+  for (int pages = 0; pages < kMostPages && (pages == 0 || !request.after.empty()); ++pages) {
+    const auto page = hubctl::find_page(*client, request, options.patience);
+    if (!page) return page.error();
+    rows.insert(rows.end(), page->at("rows").begin(), page->at("rows").end());
+    request.after = page->value("next", "");
+  }
+  std::ranges::stable_sort(rows, std::greater(),
+                           [](const Json& row) { return row.at("view").value("started", Json()); });
+  Json out{{"failed", rows.size()}, {"is_complete", request.after.empty()}};
+  rows.resize(std::min(rows.size(), kMostChildren));
+  for (std::size_t at = 0; at < std::min(rows.size(), kMostErrors); ++at) {
+    const auto inside = hubctl::inspect_child(options, rows[at].value("id", ""));
+    if (inside) rows[at]["error"] = inside->value("workflow", Json::object()).value("error", "");
+  }
+  out["rows"] = std::move(rows);
+  return out;
+}
+
 /// One page for each status, so "more" marks a count that is too low.
 Result<Json> count_workflows(const LookOptions& options, const std::string& type) {
   auto client = hubctl::connect_to(options.endpoints, options.patience, options.security);
@@ -73,7 +103,11 @@ Result<Json> answer(const LookOptions& options, const std::string& what, const W
   if (what == "entities")
     return ask({"entities",
                 {{"prefix", part_of(query, "type") + '/' + part_of(query, "key")}, {"most", kMostChildren}}});
+  if (what == "topics") return measure(options, topics_question(">", kMostPatterns), topics_view);
+  if (what == "flows") return measure(options, {"flows"}, flows_view);
   if (what == "dead-letters") return ask({"messages", {{"dead", true}, {"most", kMostChildren}}});
+  if (what == "workflows" && part_of(query, "status") == "failed" && part_of(query, "key").empty())
+    return newest_failed(options, part_of(query, "type"));
   if (what == "workflows") return find_workflows(options, query);
   if (what == "workflow-counts") return count_workflows(options, part_of(query, "type"));
   if (what == "explain" && !part_of(query, "id").empty()) return explain(options, part_of(query, "id"));

@@ -103,6 +103,7 @@ function showTotals(alive) {
 
 const cell = (className, ...inside) => h('td', {className}, ...inside);
 const ms = (value) => value === null || value === undefined ? '–' : quantity(value, 'ms').join(' ');
+const bytes = (count) => count < 2 ** 20 ? `${Math.round(count / 2 ** 10)} KiB` : `${Math.round(count / 2 ** 20)} MiB`;
 /// A command that the page suggests, ready for a shell.
 const command = (...words) => h('code', {},
   words.map((word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(' '));
@@ -178,8 +179,9 @@ function rowOf(row) {
   const troubled = row.state !== 'up' || Boolean(row.error);
   const sub = h('span', {className: `sub${troubled ? ' bad' : ''}`}, row.error && row.state === 'up' ? 'does not answer' : noteOfState(row));
   const out = h('tr', {className: row.node === state.chosen ? 'chosen' : '', tabIndex: 0}, h('td', {}, chip(row.node), sub),
-    ...(row.error ? [cell('–'), cell('–'), cell('–'), cell('–', true), cell('–'), cell('–'), cell('–', true), cell('–', true)] :
-      [cell(compact(row.children)), cell(compact(row.in_per_s)), cell(compact(row.out_per_s)), cell(compact(row.handled_per_s), true),
+    ...(row.error ? [cell('–'), cell('–', true), cell('–', true), cell('–'), cell('–'), cell('–', true), cell('–'), cell('–'), cell('–', true), cell('–', true)] :
+      [cell(compact(row.children)), cell(row.cpu === null ? '–' : `${compact(100 * row.cpu)} %`, true),
+        cell(row.memory ? bytes(row.memory) : '–', true), cell(compact(row.in_per_s)), cell(compact(row.out_per_s)), cell(compact(row.handled_per_s), true),
         cell(ms(row.lag_ms)), cell(ms(row.call_p99_ms)), cell(compact(row.mailbox), true), cell(compact(row.drops), true, row.drops > (state.drops.get(row.node) ?? row.drops))]));
   out.addEventListener('click', () => choose(row.node));
   out.addEventListener('keydown', (e) => { if (e.key === 'Enter') choose(row.node); });
@@ -310,6 +312,8 @@ async function search() {
   }
   await fillList($('found'), async () => {
     const children = await ask('children', {q: $('search').value.trim(), node: state.chosen});
+    const id = $('search').value.trim();
+    if (!children.length && /.\/./.test(id)) return [entityRow(id, 'not active', 'look in the store')];
     if (!children.length) return [emptyRow($('search').value ? 'No id contains this text.' : 'No children run here.')];
     return [...children.map(childRow), ...(children.length >= 200 ? [emptyRow('The first 200. Search to see others.')] : [])];
   });

@@ -6,8 +6,16 @@ function entityRow(id, kind, where) {
   return h('li', {}, button);
 }
 
+/// A full id, such as cart/ada, also chooses its type.
+function typeAndKey(select, input) {
+  const text = $(input).value.trim();
+  const type = [...$(select).options].map((option) => option.value).find((one) => text.startsWith(`${one}/`));
+  if (type) $(select).value = type;
+  return {type: $(select).value, key: type ? text.slice(type.length + 1) : text};
+}
+
 const listStored = () => fillList($('stored'), async () => {
-  const page = await ask('entities', {type: $('stored-type').value, key: $('stored-key').value.trim()});
+  const page = await ask('entities', typeAndKey('stored-type', 'stored-key'));
   const rows = page.entities.map((one) => entityRow(one.id,
     `revision ${one.revision} · saved ${span(Math.max(0, page.now_us - one.saved_us) / 1000)} ago`, one.node ? chip(one.node) : 'dormant'));
   if (page.next) rows.push(emptyRow(`The first ${rows.length}. Enter a key to see others.`));

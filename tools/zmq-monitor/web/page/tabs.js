@@ -1,5 +1,5 @@
 // The tabs. The address names the open one, so that a reload or a link returns to it.
-const TABS = {overview: repaint, children: search, load: () => {}, entities: showStored, workflows: showWorkflows, gateway: () => {}};
+const TABS = {overview: repaint, children: search, load: () => {}, topics: showTopics, entities: showStored, workflows: showWorkflows, gateway: () => {}};
 
 function openTab(name) {
   state.tab = name;

@@ -15,11 +15,11 @@ function stepsOf({status, steps}) {
   const last = times.reduce((a, b) => Math.max(a, b), ['running', 'blocked'].includes(status) ? Date.now() * 1000 : 0);
   const percent = (us) => `${100 * us / Math.max(last - first, 1)}%`;
   const row = (step) => {
-    const bar = h('div', {className: `bar${step.error ? ' failed' : step.ended_us ? '' : ' open'}`, title: `began ${new Date(step.began_us / 1000).toLocaleString()}`});
+    const bar = h('div', {className: `bar${step.error && !step.has_succeeded ? ' failed' : step.ended_us ? '' : ' open'}`, title: `began ${new Date(step.began_us / 1000).toLocaleString()}`});
     Object.assign(bar.style, {marginLeft: percent(step.began_us - first), width: percent((step.ended_us || last) - step.began_us)});
     const took = step.ended_us ? ms((step.ended_us - step.began_us) / 1000) : step.due_us ? `due in ${span(Math.max(0, step.due_us / 1000 - Date.now()))}` : 'open';
     return h('tr', {}, cell('', String(step.position)), cell('', step.name, h('span', {className: 'sub'}, `${step.kind} ${step.peer}`)),
-      cell('timeline', bar), cell('', took), cell('', (step.failures ? `${step.failures} × thrown. ` : '') + step.error));
+      cell('timeline', bar), cell('', took), cell('', (step.failures ? `${step.failures} × thrown${step.has_succeeded ? ', then succeeded' : ''}. ` : '') + step.error));
   };
   const axis = steps.length ? `${ms((last - first) / 1000)} from ${new Date(first / 1000).toLocaleString()}` : '';
   return h('table', {id: 'steps'}, h('thead', {}, h('tr', {}, ...['', 'Step', axis, 'Took', 'Error'].map((name) => h('th', {scope: 'col'}, name)))),
@@ -27,10 +27,11 @@ function stepsOf({status, steps}) {
 }
 
 const listWorkflows = () => fillList($('workflows'), async () => {
-  const page = await ask('workflows', {type: $('workflow-type').value, status: $('workflow-status').value, key: $('workflow-key').value.trim()});
-  const rows = page.rows.map(({id, view}) => entityRow(id,
+  const page = await ask('workflows', {...typeAndKey('workflow-type', 'workflow-key'), status: $('workflow-status').value});
+  const rows = page.rows.map(({id, view, error}) => entityRow(id,
     view.status === 'pending' ? '' : `version ${view.version} · started ${new Date(view.started).toLocaleString()}`,
-    [view.status_text, view.step].filter(Boolean).join(' · ')));
+    error ? h('span', {className: 'bad-text'}, error) : [view.status_text, view.step].filter(Boolean).join(' · ')));
+  if (page.failed > rows.length) rows.push(emptyRow(`The ${rows.length} that started last, of ${page.is_complete ? '' : 'the first '}${page.failed}.`));
   if (page.next) rows.push(emptyRow(`The first ${rows.length}. Enter a key to see later ones.`));
   return rows.length ? rows : [emptyRow('No workflow has this status.')];
 });
