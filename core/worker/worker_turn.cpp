@@ -322,10 +322,15 @@ bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
     return false;
   }
   if (cell_->worker_class()->raw != nullptr) return true;
-  engine_.discard(cell_->id(), message,
-                  {ErrorCode::no_such_message,
-                   cell_->describe() + " has no handler for '" + shortened(message.message) + "'; it has: " +
-                       listed(cell_->worker_class()->handlers, std::mem_fn(&HandlerEntry::name))});
+  Error error{ErrorCode::no_such_message,
+              cell_->describe() + " has no handler for '" + shortened(message.message) +
+                  "'; it has: " + listed(cell_->worker_class()->handlers, std::mem_fn(&HandlerEntry::name))};
+  if (!has_system_prefix(message.message)) {
+    auto& figures = cell_->setup().figures->of(*cell_->worker_class(), nullptr);
+    figures.count(thread_stripe());
+    figures.note_error(error, engine_.executor().rough_now());
+  }
+  engine_.discard(cell_->id(), message, std::move(error));
   return false;
 }
 

@@ -49,17 +49,10 @@ constexpr std::chrono::milliseconds kPatience{1'500};
 
 using Clock = std::chrono::steady_clock;
 
-std::vector<hubctl::VerbRule> rules() {
+/// The verbs that measure, and show the first rows.
+std::vector<hubctl::VerbRule> load_rules() {
   const hubctl::OptionRule limit{"limit", "N", "show at most N rows (default: 20)"};
-  std::vector<hubctl::VerbRule> all = {
-      {"top",
-       "",
-       "live terminal view of nodes and children; ? lists the keys. This is the default verb",
-       0,
-       0,
-       {{"once", "", "print one table and exit; the default without a terminal"},
-        {"every", "TIME", "refresh interval (default: 1s)"}},
-       {"tcp://10.0.0.1:7101", "top --once --json"}},
+  return {
       {"hot",
        "[children|types|messages]",
        "the top consumers of CPU time, messages or memory, measured for a second",
@@ -88,6 +81,19 @@ std::vector<hubctl::VerbRule> rules() {
        0,
        {limit},
        {}},
+  };
+}
+
+std::vector<hubctl::VerbRule> rules() {
+  std::vector<hubctl::VerbRule> all = {
+      {"top",
+       "",
+       "live terminal view of nodes and children; ? lists the keys. This is the default verb",
+       0,
+       0,
+       {{"once", "", "print one table and exit; the default without a terminal"},
+        {"every", "TIME", "refresh interval (default: 1s)"}},
+       {"tcp://10.0.0.1:7101", "top --once --json"}},
       {"views",
        "",
        "the membership as each node sees it, with disagreements and one-way links",
@@ -118,6 +124,8 @@ std::vector<hubctl::VerbRule> rules() {
        {"check --nagios"}},
       web_rule(),
   };
+  const auto load = load_rules();
+  all.insert(std::next(all.begin()), load.begin(), load.end());
   const auto at = std::find_if(all.begin(), all.end(), [](const auto& rule) { return rule.name == "tail"; });
   const auto tail = *at;
   all.insert(std::next(at), {record_rule(tail), replay_rule()});

@@ -299,7 +299,9 @@ void add_messages(Builder& b, const MetricSources& from) {
   };
   using enum MetricKind;
   add(counter, "message_handled_total",
-      "Calls, casts and sent messages that reached a handler, by type and message", &MessageTotals::handled);
+      "Calls, casts and sent messages that reached a worker, by type and message; * if it has no such "
+      "handler",
+      &MessageTotals::handled);
   add(counter, "message_errors_total",
       "Handled calls, casts and sent messages that ended with an error or a crash", &MessageTotals::errors);
   add(histogram, "message_mailbox_seconds", "Wait in the mailbox, by type and message; sampled at high rates",

@@ -7,6 +7,7 @@
 #include <processhub/processhub.hpp>
 #include <set>
 #include <sstream>
+#include <thread>
 
 #include "tests/live/support/fault_checks.hpp"
 #include "tests/live/support/own_hub.hpp"
@@ -86,6 +87,30 @@ TEST_CASE("tap: a traced call is seen at every station, with the same trace, and
       eventually([&] { return cluster.log("b").find("handles add, trace 00-" + id) != std::string::npos; }));
   tail.send_signal(SIGINT);
   CHECK(tail.wait_exit(live::patience(10s)) == 0);
+}
+
+TEST_CASE("tap: as text it has only the user's messages, with their field names; flows has their rate") {
+  ProcessCluster cluster;
+  cluster.start(Names{"a", "b"});
+  live::start_counters(cluster, "a", "x", 12);
+  live::require_quiet(cluster, 12);
+  auto client = client_of(cluster, "a");
+  const auto far = child_on(cluster, "b");
+  const std::jthread caller([&](const std::stop_token& stop) {
+    while (!stop.stop_requested())
+      CHECK(client.call<Total>(far, Add{1}, processhub::CallOptions{10s}).get().ok());
+  });
+  const auto shows = [&](const Names& words, const std::string& wanted, std::string& text) {
+    Names argv{live::program_path("zmq-monitor"), cluster.endpoint("a")};
+    argv.insert(argv.end(), words.begin(), words.end());
+    return eventually([&] { return (text = live::run_program(argv).out).find(wanted) != std::string::npos; });
+  };
+  std::string text;
+  CHECK(shows({"tail", "--messages", "--for", "1s"}, "handled  call " + far + R"( add {"by":1})", text));
+  CHECK(text.find("heartbeat") == std::string::npos);
+  CHECK(text.find("admin") == std::string::npos);
+  CHECK(shows({"tail", "--messages", "--all", "--kind", "hub", "--for", "1s"}, "heartbeat", text));
+  CHECK(shows({"flows"}, "(programs, clients)  counter", text));
 }
 
 TEST_CASE("tap: a recorded call is queued, sent, received and handled, in this order, and replay shows it") {

@@ -6,9 +6,9 @@
 #include <mutex>
 #include <utility>
 
+#include "core/api/system_messages.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/runtime/identity.hpp"
-#include "processhub/message.hpp"
 
 namespace processhub::monitor {
 
