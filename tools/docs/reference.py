@@ -15,6 +15,10 @@ from typing import Any, Iterable
 ROOT = Path(__file__).resolve().parents[2]
 REGION = re.compile(r'(<!-- generated: (\w+) -->\n).*?(<!-- end -->)', re.DOTALL)
 Facts = list[dict[str, Any]]
+# The ways in which the sources name the code of a finding: in the doctor, in a Concern, and in a LossFigure.
+RAISED = re.compile(r'''(?: \.(?:warn|critical)\( | (?:Severity::\w+|\bseverity), | findings\.push_back\(\s*\{
+                          | \.check\ = | \{\{"\w+_total"[^}]*\}, ) \s*"([a-z_]+)"
+                        | \{\s*"([a-z_]+)",\s*(?:true|false),''', re.VERBOSE)
 
 
 def output_of(*command: str | Path) -> str:
@@ -68,6 +72,19 @@ def metrics(facts: Facts) -> str:
                    prose(one['help'])] for one in facts))
 
 
+def findings(facts: Facts) -> dict[str, str]:
+    sources = [file for folder in ('core', 'transport', 'tools/zmq-monitor/doctor')
+               for file in (ROOT / folder).rglob('*.cpp')]
+    raised = {''.join(groups) for file in sources for groups in RAISED.findall(file.read_text('utf-8'))}
+    if unlisted := raised - {name for row in facts for name in row['codes'].split()}:
+        sys.exit(f"tools/zmq-monitor/doctor/finding_codes.hpp lacks {', '.join(sorted(unlisted))}")
+
+    def cells(row: dict[str, Any]) -> list[str]:
+        return [', '.join(map(code, row['codes'].split())), row['meaning']]
+    return {f'findings_{section}': table(['Finding', 'Meaning'], map(cells, rows))
+            for section, rows in itertools.groupby(facts, key=lambda row: row['section'])}
+
+
 def flags(options: Facts) -> str:
     return table(['Option', 'Meaning'],
                  ([code(f"--{one['name']} {one['value']}".strip()), prose(one['help'])] for one in options))
@@ -113,7 +130,7 @@ def generate(build: Path) -> dict[str, str]:
         facts = json.loads(output_of(build / 'hub-reference', scratch))
     return {'errors': errors(facts['errors']), 'fields': fields(facts['fields']),
             'metrics': metrics(facts['metrics']), 'hubctl': hubctl(facts['verbs'], facts['global_options']),
-            'options': options(output_of(build / 'hubd', '--print-config'))}
+            'options': options(output_of(build / 'hubd', '--print-config')), **findings(facts['findings'])}
 
 
 def main() -> int:

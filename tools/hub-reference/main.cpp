@@ -1,5 +1,5 @@
 // hub-reference: prints, as JSON, what the manual's reference pages say about error codes, metrics, field
-// types and hubctl. tools/docs/reference.py turns it into tables.
+// types, findings and hubctl. tools/docs/reference.py turns it into tables.
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -19,6 +19,7 @@
 #include "processhub/metrics.hpp"
 #include "processhub/processhub.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"
+#include "tools/zmq-monitor/doctor/finding_codes.hpp"
 
 namespace {
 
@@ -98,6 +99,13 @@ Json fields() {
   };
 }
 
+Json findings() {
+  auto all = Json::array();
+  for (const auto& row : ph::monitor::kFindingCodes)
+    all.push_back({{"section", row.section}, {"codes", row.codes}, {"meaning", row.meaning}});
+  return all;
+}
+
 Json options_of(const std::vector<ph::hubctl::OptionRule>& rules) {
   auto all = Json::array();
   for (const auto& rule : rules)
@@ -122,11 +130,9 @@ Json verbs() {
 
 int main(int argc, char** argv) try {
   if (argc != 2) throw std::invalid_argument("usage: hub-reference SCRATCH_FOLDER");
-  std::cout << Json{{"errors", errors()},
-                    {"metrics", metrics(argv[1])},
-                    {"fields", fields()},
-                    {"verbs", verbs()},
-                    {"global_options", options_of(ph::hubctl::global_rules())}};
+  std::cout << Json{{"errors", errors()}, {"metrics", metrics(argv[1])},
+                    {"fields", fields()}, {"findings", findings()},
+                    {"verbs", verbs()},   {"global_options", options_of(ph::hubctl::global_rules())}};
   return 0;
 } catch (const std::exception& e) {
   std::cerr << e.what() << '\n';
