@@ -2,7 +2,8 @@
 
 An entry is a heading of level 3 that names its functions, such as "### `call`, `call_raw`". Its text has a
 signature of each in inline code, a line "* **Errors:** ..." and a line "* **Thread:** ...". Overloads share
-an entry. Constructors, destructors and operators need none.
+an entry. Constructors, destructors and operators need none. Each group of entries, under a heading of
+level 2, has a C++ block as its example, which docs.py compiles.
 """
 import re
 import sys
@@ -66,6 +67,12 @@ def page_problems(name: str, functions: set[str], page: str) -> Iterator[str]:
             yield f'{name}::{function} has {"several entries" if entries[function] else "no entry"}'
 
 
+def groups_without_example(page: str) -> Iterator[str]:
+    for group in re.split(r'^## ', page, flags=re.MULTILINE)[1:]:
+        if '\n### ' in group and '\n```cpp\n' not in group:
+            yield f'the group "{group.splitlines()[0]}" has no example'
+
+
 def problems(root: Path) -> Iterator[str]:
     for name, header, page in CLASSES:
         try:
@@ -74,7 +81,8 @@ def problems(root: Path) -> Iterator[str]:
             yield f'{HEADERS}/{header}: {error}'
             continue
         text = (root / PAGES / page).read_text(encoding='utf-8')
-        yield from (f'{PAGES}/{page}: {problem}' for problem in page_problems(name, functions, text))
+        for problem in (*page_problems(name, functions, text), *groups_without_example(text)):
+            yield f'{PAGES}/{page}: {problem}'
 
 
 def main() -> int:

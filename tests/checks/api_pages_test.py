@@ -1,4 +1,6 @@
-"""Shows that every rule of api_pages.py fails on a bad sample and is silent on a good one."""
+"""Shows that every rule of api_pages.py fails on a bad sample and is silent on a good one, and that
+Doxygen's input links to the entries."""
+import re
 import subprocess
 import sys
 import tempfile
@@ -7,6 +9,7 @@ from pathlib import Path
 
 import api_pages
 
+ROOT = Path(__file__).resolve().parents[2]
 HEADER = '''
 class Hub;
 class HubAccess { public: void of_another_class(); };
@@ -85,6 +88,24 @@ class Pages(unittest.TestCase):
     def test_an_entry_ends_at_the_next_section(self) -> None:
         self.check(entry('call') + entry('cast', fields=ERRORS) + '## More\n\n' + THREAD,
                    'the entry of Hub::cast lacks "* **Thread:** ..."')
+
+    def test_each_group_needs_an_example(self) -> None:
+        page = ('## Rules\n\n## Calls\n\n```cpp\nint i;\n```\n\n' + entry('call')
+                + '## Casts\n\n```sh\nls\n```\n\n' + entry('cast'))
+        self.assertEqual(list(api_pages.groups_without_example(page)), ['the group "Casts" has no example'])
+
+
+class Doxygen(unittest.TestCase):
+    def test_each_class_and_function_links_to_the_manual(self) -> None:
+        for name, header, page in api_pages.CLASSES:
+            path = ROOT / api_pages.HEADERS / header
+            command = [sys.executable, '-B', str(ROOT / 'tools/docs/doxygen_filter.py'), str(path)]
+            filtered = subprocess.check_output(command, text=True)
+            link = rf'href="\.\./reference/{Path(page).stem}\.html'
+            self.assertRegex(filtered, rf'{link}".*\bclass .*\b{name} ')
+            linked = {function for anchor in re.findall(rf'{link}#([\w-]+)"', filtered)
+                      for function in anchor.split('-')}
+            self.assertEqual(linked, api_pages.public_functions(path.read_text(encoding='utf-8'), name))
 
 
 class Program(unittest.TestCase):
