@@ -8,6 +8,7 @@ import contextlib
 import dataclasses
 import enum
 import inspect
+import sys
 import typing
 from datetime import datetime
 from types import GenericAlias, NoneType, UnionType
@@ -45,6 +46,19 @@ class Misfit(ValueError):
 
 class Ambiguous(Misfit):
     """No other alternative of an outer union may take the value instead."""
+
+
+if sys.version_info >= (3, 14):
+    # An annotation without quotes may name what is imported only for type checkers.
+    from annotationlib import Format
+
+    def signature_of(function: Callable[..., Any]) -> inspect.Signature:
+        return inspect.signature(function, annotation_format=Format.FORWARDREF)
+
+    def annotations_of(cls: type) -> dict[str, Any]:
+        return inspect.get_annotations(cls, format=Format.FORWARDREF)
+else:
+    signature_of, annotations_of = inspect.signature, inspect.get_annotations
 
 
 def hints_of(owner: Any) -> dict[str, Any]:
@@ -367,7 +381,7 @@ class Readers:
         self._classes: dict[type, Reader] = {}
 
     def of_parameters(self, method: Callable[..., Any]) -> Fields:
-        parameters = list(inspect.signature(method).parameters.values())[1:]
+        parameters = list(signature_of(method).parameters.values())[1:]
         for one in parameters:
             if one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
                 raise TypeError(f"the {one.kind.description} parameter '{one.name}' cannot be a field")

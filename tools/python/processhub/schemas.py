@@ -3,13 +3,13 @@
 import collections
 import dataclasses
 import enum
-import inspect
 import typing
 from datetime import datetime
 from types import NoneType, UnionType
 from typing import Any, Callable
 
-from processhub.binding import MAPPINGS, fields_of, hints_of, is_named_tuple, is_record, is_typed_dict
+from processhub.binding import (MAPPINGS, fields_of, hints_of, is_named_tuple, is_record, is_typed_dict,
+                                signature_of)
 from processhub.custom_types import codec_of, is_array_hint
 
 Schema = dict[str, Any]
@@ -96,7 +96,7 @@ def schema_of_view(cls: type) -> Schema:
 def schemas_of(handler: Callable[..., Any]) -> Schema:
     try:
         hints = hints_of(handler)
-        parameters = list(inspect.signature(handler).parameters.values())[1:]
+        parameters = list(signature_of(handler).parameters.values())[1:]
         fields = {one.name: hints.get(one.name, Any) for one in parameters
                   if one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD)}
         answer, defaults = hints.get('return', Any), {one.name: one.default for one in parameters}

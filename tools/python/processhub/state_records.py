@@ -3,11 +3,10 @@
 import collections
 import contextlib
 import dataclasses
-import inspect
 from functools import cached_property
 from typing import Any, Callable, Iterator
 
-from processhub.binding import Misfit, _by_label, _expected, _quote, fields_of, is_named_tuple
+from processhub.binding import Misfit, _by_label, _expected, _quote, fields_of, is_named_tuple, signature_of
 from processhub.encoding import decode
 from processhub.state_forms import PLAIN, TAG, StateCodec, pack, tagged
 from processhub.state_versions import MARK, dropped_fields
@@ -154,7 +153,7 @@ class Record:
 def _accepts(cls: Any, parameters: set[str]) -> bool:
     """False for a class with a required InitVar, or with a constructor of its own that needs other values."""
     try:
-        inspect.signature(cls.__init__).bind(cls, **dict.fromkeys(parameters))
+        signature_of(cls.__init__).bind(cls, **dict.fromkeys(parameters))
     except TypeError:
         return False
     return True

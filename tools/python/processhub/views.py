@@ -3,13 +3,12 @@
 import dataclasses
 import enum
 import functools
-import inspect
 import typing
 from types import NoneType, UnionType
 from typing import Any, Callable
 
 from processhub.binding import (Misfit, Reader, Readers, fields_of, hints_of, is_named_tuple, is_record,
-                                is_typed_dict)
+                                is_typed_dict, signature_of)
 from processhub.custom_types import NATIVE, codec_of
 from processhub.encoding import _field_names, _simplify, decode, encoder
 from processhub.schemas import schema_of_view
@@ -101,7 +100,7 @@ class ViewType:
     For one thread."""
 
     def __init__(self, method: Callable[[Any], Any]) -> None:
-        if len(inspect.signature(method).parameters) != 1:
+        if len(signature_of(method).parameters) != 1:
             raise TypeError('a view has no parameter except self')
         hint = hints_of(method).get('return')
         choices = typing.get_args(hint) if typing.get_origin(hint) in (typing.Union, UnionType) else (hint,)

@@ -3,7 +3,8 @@
 import inspect
 from typing import Any, Callable, Iterable
 
-from processhub.binding import Fields, Misfit, MessageReaders, Readers, fields_of, hints_of
+from processhub.binding import (Fields, Misfit, MessageReaders, Readers, annotations_of, fields_of, hints_of,
+                                signature_of)
 from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, VIEW_MARK, HandlerOptions
 from processhub.encoding import encoder
 from processhub.schemas import schemas_of
@@ -28,7 +29,7 @@ def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fiel
 
 def _parameter_for_missed(method: Callable[..., Any]) -> str | None:
     """The name of its only parameter, if that is a Missed."""
-    parameters = list(inspect.signature(method).parameters)[1:]
+    parameters = list(signature_of(method).parameters)[1:]
     return parameters[0] if len(parameters) == 1 and hints_of(method).get(parameters[0]) is Missed else None
 
 
@@ -104,7 +105,7 @@ class WorkerType:
 
     def _find_state_annotation(self) -> Any:
         for base in self._class.__mro__:
-            if 'state' in (annotations := inspect.get_annotations(base)):
+            if 'state' in (annotations := annotations_of(base)):
                 # Other annotations of the class may name what is imported only for type checkers.
                 only_state = type(base.__name__, (), {'__annotations__': {'state': annotations['state']},
                                                       '__module__': base.__module__})
