@@ -23,11 +23,6 @@ list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 if(PROCESSHUB_INSTALL)
   include(GNUInstallDirs)
 endif()
-include(ph_settings)      # language, output folders, warnings, sanitizers
-include(ph_units)         # the size of build units, and the number of compilers
-include(ph_dependencies)  # everything that comes from outside
-include(ph_targets)       # the helpers that the folders below use
-
 if(PROCESSHUB_TESTS AND NOT (PROCESSHUB_POSTGRESQL AND PROCESSHUB_GATEWAY AND PROCESSHUB_OTLP))
   message(STATUS "The tests are not built: they need PROCESSHUB_POSTGRESQL, PROCESSHUB_GATEWAY and PROCESSHUB_OTLP")
   set(PROCESSHUB_TESTS OFF)
@@ -38,6 +33,11 @@ if(PROCESSHUB_TESTS)
   endif()
   enable_testing()
 endif()
+
+include(ph_settings)      # language, output folders, warnings, sanitizers
+include(ph_units)         # the size of build units, and the number of compilers
+include(ph_dependencies)  # everything that comes from outside
+include(ph_targets)       # the helpers that the folders below use
 
 # The sources of an optional part lie in a folder of its name. transport/assembly/omitted_parts.cpp replaces them.
 set(ph_omitted_sources "")
@@ -63,7 +63,6 @@ if(PROCESSHUB_PROFILE)
   include(ph_profile)
 endif()
 if(PROCESSHUB_TOOLS)
-  include(ph_tool_dependencies)
   add_subdirectory(tools)
 endif()
 if(PROCESSHUB_EXAMPLES)

@@ -2,8 +2,6 @@
 # they run in parallel and `ctest -R` finds them. Labels: unit, sim, live, fuzz, checks, package, quick.
 # Each test file is a namespace of its own, named as the file is: their helpers repeat names, and several files are
 # compiled as one unit.
-find_package(doctest REQUIRED)
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
 # For each byte, tests take about three times the memory of other sources to compile.
 math(EXPR ph_unit_bytes "${ph_unit_bytes} / 3 + 30000")

@@ -27,7 +27,6 @@ add_executable(example_devices main.cpp)
 target_link_libraries(example_devices PRIVATE ph_build_options example_devices_parts)
 
 if(PROCESSHUB_TESTS)
-  find_package(doctest REQUIRED)
   add_executable(example_devices_test device_test.cpp)
   target_link_libraries(example_devices_test PRIVATE processhub::testing)
   add_executable(example_devices_threads_test threads_test.cpp)

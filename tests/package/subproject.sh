@@ -44,14 +44,22 @@ END
 chmod +x "$work/pkg-config"
 minimal=("$cmake" -G Ninja -S "$here/parent" -B "$work/minimal" -DFETCHCONTENT_SOURCE_DIR_PROCESSHUB="$source"
   -DPROCESSHUB_GIT=unused -DCMAKE_CXX_COMPILER="$cxx" -DPKG_CONFIG_EXECUTABLE="$work/pkg-config")
-if "${minimal[@]}" >"$work/minimal.txt" 2>&1; then fail "it does not miss the packages"; fi
-for package in libpq-dev libmicrohttpd-dev libcurl4-openssl-dev; do
+if "${minimal[@]}" -DCMAKE_DISABLE_FIND_PACKAGE_{absl,spdlog}=ON >"$work/minimal.txt" 2>&1; then fail "it does not miss the packages"; fi
+for package in libabsl-dev libspdlog-dev libpq-dev libmicrohttpd-dev libcurl4-openssl-dev; do
   grep -qF "$package" "$work/minimal.txt" || fail "no error names $package"
 done
-"${minimal[@]}" -DPROCESSHUB_{POSTGRESQL,GATEWAY,OTLP}=OFF >"$work/minimal.txt"
+"${minimal[@]}" -DCMAKE_DISABLE_FIND_PACKAGE_{absl,spdlog}=OFF -DPROCESSHUB_{POSTGRESQL,GATEWAY,OTLP}=OFF >"$work/minimal.txt"
 if grep -rE --include='unity_*.cxx' '/(postgresql|gateway|otlp)/[^/]+$' "$work/minimal"; then fail "it compiles an omitted part"; fi
 "$cxx" -std=c++20 -Wall -Wextra -Werror -fsyntax-only -DMSGPACK_NO_BOOST -DPROCESSHUB_WITHOUT_{POSTGRESQL,GATEWAY,OTLP} \
   -I"$source" -I"$source/core/include" "$source/transport/assembly/omitted_parts.cpp"
+
+step "configure with a static library that a node would have to load"
+static=$work/static
+mkdir -p "$static/lib/pkgconfig" && ar rc "$static/lib/libmicrohttpd.a"
+printf 'Name: libmicrohttpd\nDescription: static\nVersion: 1\nLibs: -L%s/lib -lmicrohttpd\n' "$static" >"$static/lib/pkgconfig/libmicrohttpd.pc"
+if "$cmake" -G Ninja -S "$here/parent" -B "$static/build" -DFETCHCONTENT_SOURCE_DIR_PROCESSHUB="$source" -DPROCESSHUB_GIT=unused \
+  -DCMAKE_CXX_COMPILER="$cxx" -DCMAKE_PREFIX_PATH="$static" >"$work/static.txt" 2>&1; then fail "it accepts the archive"; fi
+grep -qF 'libmicrohttpd/*:shared=True' "$work/static.txt" || fail "no error has the cure"
 
 if [[ $whole != whole ]]; then
   step "compile the program"
