@@ -1,5 +1,6 @@
 # What `cmake --install` puts where, and how other projects find it: find_package(processhub) and processhub.pc.
 # The components are the Debian packages of ph_packages.cmake.
+# What the demo does not build is OPTIONAL, so that its build folder can be installed.
 include(CMakePackageConfigHelpers)
 set(ph_config_dir "${CMAKE_INSTALL_LIBDIR}/cmake/processhub")
 
@@ -10,14 +11,16 @@ install(TARGETS processhub EXPORT processhub-targets
 install(TARGETS processhub-report RUNTIME DESTINATION "${CMAKE_INSTALL_LIBDIR}/${ph_reporter_folder}" COMPONENT library)
 
 # ---- development: headers, the test kit, and what finds them
-install(TARGETS processhub_testing EXPORT processhub-targets
-  LIBRARY DESTINATION "${CMAKE_INSTALL_LIBDIR}" COMPONENT development
+install(TARGETS processhub_testing EXPORT processhub-testing-targets
+  LIBRARY DESTINATION "${CMAKE_INSTALL_LIBDIR}" COMPONENT development OPTIONAL
   INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/core/include/" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
   COMPONENT development FILES_MATCHING PATTERN "*.hpp")
 install(EXPORT processhub-targets NAMESPACE processhub:: DESTINATION "${ph_config_dir}" COMPONENT development)
+install(EXPORT processhub-testing-targets NAMESPACE processhub:: DESTINATION "${ph_config_dir}" COMPONENT development)
 configure_package_config_file("${PROJECT_SOURCE_DIR}/cmake/processhub-config.cmake.in"
-  "${PROJECT_BINARY_DIR}/package/processhub-config.cmake" INSTALL_DESTINATION "${ph_config_dir}")
+  "${PROJECT_BINARY_DIR}/package/processhub-config.cmake" INSTALL_DESTINATION "${ph_config_dir}"
+  PATH_VARS CMAKE_INSTALL_LIBDIR)
 # Before 1.0 a minor version may change the interface.
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/package/processhub-config-version.cmake"
   COMPATIBILITY AnyNewerVersion)  # source code stays compatible; the soname guards the binary interface
@@ -33,12 +36,11 @@ install(FILES "${PROJECT_BINARY_DIR}/package/processhub.pc"
 
 # ---- programs: for those who run a cluster
 set(ph_programs "")
-foreach(program hubd hubctl zmq-monitor)
-  if(TARGET ${program})
-    install(TARGETS ${program} RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT programs)
-    list(APPEND ph_programs ${program})
-  endif()
-endforeach()
+if(PROCESSHUB_TOOLS)
+  set(ph_programs hubd hubctl zmq-monitor)
+  install(TARGETS hubd hubctl RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT programs)
+  install(TARGETS zmq-monitor RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT programs OPTIONAL)
+endif()
 
 # The manual pages say what --help says. Without help2man there are none; with a sanitizer the programs may not start.
 find_program(ph_help2man help2man)
@@ -53,7 +55,7 @@ if(ph_help2man AND ph_programs AND NOT PROCESSHUB_SANITIZE)
     list(APPEND manuals "${manual}")
   endforeach()
   add_custom_target(manuals ALL DEPENDS ${manuals})
-  install(FILES ${manuals} DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT programs)
+  install(FILES ${manuals} DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT programs OPTIONAL)
 elseif(PROCESSHUB_TESTS)
   add_custom_target(manuals)  # for the tests that install
 endif()

@@ -49,7 +49,7 @@ def follow(blocks, build, cxx, work):
     home, source = work / "home", work / "source"
     home.mkdir()
     (source / "build").mkdir(parents=True)
-    (source / "build/release").symlink_to(build)
+    (source / "build/dev").symlink_to(build)
     script = "".join(f"{{ {command}\n}} >{work}/{at}.out 2>&1\necho $? >{work}/{at}.code\n"
                      for at, (_, command, _) in enumerate(steps))
     environment = {"HOME": str(home), "PATH": os.environ["PATH"], "CXX": cxx}

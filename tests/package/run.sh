@@ -57,3 +57,14 @@ flags+=(-std=c++20 -Wall -Wextra -Werror -Wl,-rpath,"$prefix/$libdir")
 check "$work/plain" "$runs"
 "$cxx" "$consumer/worker_test.cpp" "${flags[@]}" -lprocesshub_testing -o "$work/plain_test"
 check "$work/plain_test" "$tests"
+
+step "without the test kit, as after the demo"
+rm "$prefix/$libdir"/libprocesshub_testing.so*
+mkdir "$work/bare"
+configure_with() {  # configure_with ARGUMENTS-OF-FIND_PACKAGE
+  printf 'cmake_minimum_required(VERSION 3.25)\nproject(bare LANGUAGES CXX)\nfind_package(processhub %s)\n' "$1" >"$work/bare/CMakeLists.txt"
+  "$cmake" -G Ninja -S "$work/bare" -B "$work/bare/build" -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_CXX_COMPILER="$cxx" >"$work/bare.txt" 2>&1
+}
+configure_with REQUIRED || { cat "$work/bare.txt"; fail "the library is not found"; }
+if configure_with 'REQUIRED COMPONENTS testing'; then fail "the test kit is found"; fi
+grep -q processhub_testing "$work/bare.txt" || fail "no error names the target to build"
