@@ -70,7 +70,7 @@ class Container:
         """Files of the image and its volumes lie in `work`."""
         def here(text):
             for there, path in (('/keys/', f'{work}/keys/'), ('/etc/processhub/', f'{work}/'),
-                                ('/usr/lib/shop/workers.so', f'{BUILD}/libcounter.so')):
+                                ('/usr/lib/processhub/libcounter.so', f'{BUILD}/libcounter.so')):
                 text = text.replace(there, path)
             return text
         command = [here(word) for word in self.command]

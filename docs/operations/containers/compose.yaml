@@ -1,11 +1,12 @@
 # Three nodes that find each other by the name of their service. More: `docker compose up --scale hub=5`.
 services:
   hub:
-    image: shop:latest # yours: hubd, and the plugin with your workers
+    image: processhub # from tools/packaging/Dockerfile; later your own, with your plugin
+    user: ${OWNER:?set it to the owner of the keys, as in OWNER=$(id -u)}
     command: [hubd, --config, /etc/processhub/hub.ini]
     init: true # reaps the processes that a crashed host has started
     environment:
-      PLUGIN: /usr/lib/shop/workers.so
+      PLUGIN: /usr/lib/processhub/libcounter.so
     volumes:
       - ./hub.ini:/etc/processhub/hub.ini:ro
       - ./keys:/keys:ro # by `hubctl keygen cluster --dir keys`

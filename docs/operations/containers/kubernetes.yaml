@@ -26,10 +26,11 @@ spec:
       labels: {app: hub}
     spec:
       terminationGracePeriodSeconds: 30 # longer than drain_timeout and shutdown_timeout together
-      securityContext: {fsGroup: 2000} # lets a user other than root read the keys
+      securityContext: {runAsNonRoot: true, fsGroup: 2000} # the group may read the keys
       containers:
         - name: hub
-          image: shop:latest # yours: hubd, and the plugin with your workers
+          image: processhub # from tools/packaging/Dockerfile; later your own, with your plugin
+          imagePullPolicy: IfNotPresent
           command: [hubd]
           env:
             - name: PROCESSHUB_NAME
@@ -42,7 +43,7 @@ spec:
             - {name: PROCESSHUB_ADVERTISE, value: "tcp://$(POD_IP):7001"}
             - {name: PROCESSHUB_SEED, value: "tcp://hub:7001"}
             - {name: PROCESSHUB_SECRET_KEY_FILE, value: /keys/cluster.key}
-            - {name: PROCESSHUB_PLUGIN, value: /usr/lib/shop/workers.so}
+            - {name: PROCESSHUB_PLUGIN, value: /usr/lib/processhub/libcounter.so}
             - {name: PROCESSHUB_METRICS, value: "0.0.0.0:9464"}
             - {name: PROCESSHUB_HOST_MEMORY, value: 1GiB} # a leak ends one host process, not the container
             - {name: PROCESSHUB_LOG_JSON, value: "true"}
