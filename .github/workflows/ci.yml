@@ -36,3 +36,24 @@ jobs:
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
       - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+
+  # The format, the linters and the limits of `costs` belong to the tools of Debian 12.
+  debian-13:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    container:
+      image: debian:13
+      options: --privileged --init
+    env:
+      PH_NO_SKIPS: 'ON'
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+      - run: tools/dev install
+      - run: tools/dev demo
+      - run: tools/dev test
+      - run: tools/dev package

@@ -16,7 +16,7 @@ run() {  # run EXPECTED-STATUS ARGS...: only the stand-ins and these plain tools
   BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
   [[ $state == "$expected" ]] || fail "tools/dev $* ended with $state, not $expected"
 }
-for tool in bash cat grep env readlink dirname nproc mkdir rm touch; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
+for tool in bash cat grep env readlink dirname nproc mkdir rm touch ln; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
 
 run 0 help
 grep -q demo "$box/out" || fail "help does not name the demo"
@@ -47,6 +47,16 @@ SELECTED=package/the_soname run 0 test -R soname
 stand_in dpkg-deb ''
 SELECTED=checks/alerts run 0 test -R alerts
 [[ $(<"$box/apt") == '-q download prometheus' ]] || fail "a server is not just downloaded"
+
+# Debian 13 has another PostgreSQL, and no clang-format-14.
+stand_in apt-cache '[[ $2 != *-14 ]] && echo "  Depends: $2-17"'
+SELECTED=live/http_first_hour run 0 test -R first_hour
+grep -qx -e '-q download postgresql-17 postgresql-client-17' "$box/apt" || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ||
+  fail "PostgreSQL is not the system's"
+run 0 install
+run 3 fmt
+grep -q 'needs clang-format 14' "$box/out" || fail "fmt does not say what it needs"
+rm "$box/bin/apt-cache"
 
 # The linters look at what is new since a commit, which only a run that has passed may move.
 for tool in git sed awk sort; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# fresh_debian.sh ROOT: the smallest Debian, unless ROOT exists. As root, with debootstrap. Takes it from where this
-# machine's apt does.
+# fresh_debian.sh ROOT [CODENAME]: the smallest Debian, by default of this machine's release, unless ROOT exists.
+# As root, with debootstrap. Takes it from where this machine's apt does.
 set -euo pipefail
 root=$1
 [[ ! -d $root ]] || exit 0
@@ -8,5 +8,5 @@ printf '\n-- a fresh Debian in %s\n' "$root"
 release=$(. /etc/os-release && echo "$VERSION_CODENAME")
 mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $release" | head -1)
 mkdir -p "$(dirname "$root")"
-debootstrap --variant=minbase "$release" "$root.new" "$mirror"
+debootstrap --variant=minbase "${2:-$release}" "$root.new" "$mirror"
 mv "$root.new" "$root"
