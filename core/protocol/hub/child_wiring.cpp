@@ -90,7 +90,9 @@ void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage>
     hub_.ctx.note(LogPart::children, LogLevel::info, "ended", child.spec->spec.id);
   hub_.handover.forget(child.uid);
   hub_.topics.workers().on_gone(child, removed ? NodeId() : next_place(*known, hub_.ctx.self()));
-  hub_.restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
+  static const Result<void> kStopped =
+      Error{ErrorCode::stopped, "stopped before it ran again"};  // no text for each stop
+  hub_.restarts.end(child.uid, kStopped);
   hub_.placement.on_ended(child.uid, child.spec->spec.id, !removed);
   if (!removed) hub_.placement.enqueue(*known);  // one that was only prepared has no row that changes
   const bool durable = child.spec->spec.kind->durable;
