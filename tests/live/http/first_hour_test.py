@@ -59,6 +59,7 @@ class FirstHourTest(OrdersTest):
         self.assertIn("erases the stored state of the durable descendant 'books'",
                       self.warnings('stop', 'top'))
         self.hubctl('call', 'stock/tea', 'restock', '{"count": 2}')
+        self.assertGreater(self.hubctl('lookup', 'stock/tea')['stored']['revision'], 0)
         with processhub.Client([self.addresses['a']]) as client:
             self.assertEqual(client.request('stop', 5, prefix='stock/', limit=1)['children'], [])
         self.assertEqual(len(self.hubctl('entities', 'stock')), 1)
