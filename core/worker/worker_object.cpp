@@ -235,6 +235,8 @@ void WorkerObject::send_for_answer_raw(std::string_view to, std::string_view mes
   if (durable_->store_format() < 3)
     throw std::runtime_error(std::string("send_for_answer: ") + store::kNeedsFormat3);
   if (!durable_->admit_effect()) return;
+  note_flow(*this, FlowSampler::Way::to_child, to);
+  tap_queued(*this, {.child = to, .message = message, .body = envelope.body, .is_sent = true});
   durable_->send_with_save({std::string(to), 0, {}, std::move(envelope.message), std::move(envelope.body)},
                            ReplyAddress{id(), std::string(label)});
 }

@@ -30,7 +30,7 @@ constexpr auto kLosses = std::to_array<LossFigure>({
     {{"topic_gaps_total"},
      "publications_uncertain",
      "subscribers may have lost publications",
-     "that follows a takeover or a network partition; the subscribers were notified"},
+     "that follows a move, a takeover or a network partition; the subscribers were notified"},
     {{"topic_refused_total"},
      "publications_refused",
      "reliable publications were refused, because a peer was behind",

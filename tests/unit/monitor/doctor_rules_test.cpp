@@ -37,6 +37,25 @@ TEST_CASE("doctor: three deaths of one node repeat, also under default names, bu
   CHECK(checks(with_journal({pause, pause, pause})) == Names{"repeats"});
 }
 
+TEST_CASE("doctor: names a message that keeps failing, and a cycle of calls") {
+  const std::string retried = "child 'ledger/1': the sent message 'entry' (tag 7) is retried after attempt ";
+  CHECK(checks(with_journal({retried + "1: busy", retried + "2: busy"})).empty());
+  CHECK(checks(with_journal({retried + "3: bad entry", retried + "4: bad entry"})) ==
+        Names{"message_retried"});
+  CHECK(checks(with_journal(
+            {"child 'x' (type a) refuses 'swap': call cycle with exclusive handlers: x, y, x"})) ==
+        Names{"call_cycle"});
+}
+
+TEST_CASE("doctor: the inexact reports of a planned move are no alarm, but a loss is") {
+  auto of = well();
+  auto& findings = of.now.nodes[0].answers[kMetrics]["findings"];
+  findings = {{{"check", "publications_uncertain"}, {"text", "3 subscribers"}, {"ago_ms", 0}}};
+  CHECK(worst(examine(of)) == Severity::ok);
+  findings[0]["check"] = "publications_lost";
+  CHECK(worst(examine(of)) == Severity::warning);
+}
+
 TEST_CASE("doctor: a node differs by the library's errors, and not by a handler's own") {
   auto of = well();
   of.now.nodes[0].answers[kMetrics]["metrics"]["processhub_message_handled_total"] =

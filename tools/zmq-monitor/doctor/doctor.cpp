@@ -97,10 +97,16 @@ void check_concerns(const NodeLook& node, Findings& out) {
 
 /// What the node has found in the history of its metrics.
 void check_figures(const NodeLook& node, Findings& out) {
-  for (const auto& one : node.answer(kMetrics).value("findings", Json::array()))
-    out.happened(one.value("ago_ms", std::int64_t{0}) * 1'000,
-                 {Severity::warning, one.value("check", ""), node.name, one.value("text", ""),
-                  one.value("advice", "")});
+  for (const auto& one : node.answer(kMetrics).value("findings", Json::array())) {
+    const auto ago_us = one.value("ago_ms", std::int64_t{0}) * 1'000;
+    Finding found{Severity::warning, one.value("check", ""), node.name, one.value("text", ""),
+                  one.value("advice", "")};
+    // Each planned move causes these, and the other causes have findings of their own.
+    if (found.check == "publications_uncertain")
+      out.over(ago_us, std::move(found));
+    else
+      out.happened(ago_us, std::move(found));
+  }
 }
 
 /// Each node lists its sections that differ from their children. If all files agree, all declarers list the

@@ -165,6 +165,31 @@ void check_journal(const std::string& node, const Json& journal, const Examinati
   }
 }
 
+/// A few messages that fail for one child are too small a share of their type to show in its outcomes.
+void check_failing_messages(const std::string& node, const Json& journal, const Examination& of,
+                            Findings& out) {
+  constexpr std::string_view kRetried = ") is retried after attempt ";
+  constexpr int kNoAccident = 3;
+  std::map<std::string, std::pair<std::int64_t, Finding>> newest;  // by code
+  for (const auto& event : journal.value("events", Json::array())) {
+    const auto text = event.value("text", "");
+    if (!text.starts_with("child '")) continue;
+    const auto ago_us = of.now_us - event.value("time_us", std::int64_t{0});
+    if (const auto at = text.find(kRetried); at != std::string::npos) {
+      if (std::strtol(&text[at + kRetried.size()], nullptr, 10) < kNoAccident) continue;
+      newest["message_retried"] = {ago_us,
+                                   {Severity::warning, "message_retried", node, text,
+                                    "later messages of that child wait until it succeeds or becomes a dead "
+                                    "letter: fix its handler, or what that depends on"}};
+    } else if (text.find(": call cycle with exclusive handlers: ") != std::string::npos) {
+      newest["call_cycle"] = {ago_us,
+                              {Severity::warning, "call_cycle", node, text,
+                               "make one of these handlers ph::reentrant, or let it send instead of call"}};
+    }
+  }
+  for (auto& [check, found] : newest) out.happened(found.first, std::move(found.second));
+}
+
 /// Each crash is mended at once, so only their number tells, as long as nobody has stopped or restarted it.
 void check_crashes(const Examination& of, Findings& out) {
   constexpr int kNoAccident = 3;                               // within kRecent_us
@@ -228,6 +253,7 @@ void check_journals(const Examination& of, Findings& out) {
   for (const auto& [node, journal] : of.journals) {
     check_journal(node, journal, of, out);
     check_earlier_losses(node, journal, of, out);
+    check_failing_messages(node, journal, of, out);
   }
   BadTimes(of).tell(of, out);
 }

@@ -86,8 +86,8 @@ Finding finding_of(const std::string& of, const std::string& name, const Failing
                             "names their address"
                           : "the `detail` of such a response has the cause"};
   return {severity, "type_fails", "", text(" messages and starts of the type '" + name + "' have failed"),
-          "zmq-monitor tail shows crashes and failed starts; check what the type depends on, and what was "
-          "last deployed"};
+          "zmq-monitor hot messages shows which messages fail, and tail the crashes and failed starts; check "
+          "what the type depends on, and what was last deployed"};
 }
 
 }  // namespace

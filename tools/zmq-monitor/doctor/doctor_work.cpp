@@ -52,7 +52,8 @@ struct Drop {
 };
 constexpr std::array kDrops = {
     Drop{"dead_letter", "dead_letters", " messages were not delivered to a worker",
-         "messages are being sent to children that are not running; the hook dead_letter names them"},
+         "their receivers do not run, are full, or cannot read them; the node's log and the hook dead_letter "
+         "have each reason"},
     Drop{"bad_frame", "bad_frames", " invalid frames were dropped",
          "check whether another cluster, version or program connects to this node's port; the node's log has "
          "the reason"},

@@ -18,7 +18,8 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
     {"outcomes", "workflows_fail", "many of the ended workflows of one type have failed"},
     {"outcomes", "gateway_fails", "many HTTP requests get one error status, or any of several"},
     {"limits", "publications_lost publications_uncertain publications_refused",
-     "in the last minute, publications were lost; subscribers got an inexact report; reliable ones were "
+     "in the last minute, publications were lost; subscribers got an inexact report, which is never an "
+     "alarm; reliable ones were "
      "refused"},
     {"limits", "log_lines_lost queries_fail key_reused children_displaced",
      "the same for log lines, queries of views, idempotency keys used for another message, and durable "
@@ -106,6 +107,9 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
     {"children", "leaked_threads pool_exhausted",
      "a stuck handler still holds its thread after a restart of its child; 64 threads are held"},
     {"children", "backlog", "a new message to a child would wait over 5 s; critical while calls time out"},
+    {"children", "message_retried",
+     "the handler of a sent message or a reminder has failed three times, and is retried"},
+    {"children", "call_cycle", "a call was refused, because exclusive handlers wait for each other"},
     {"children", "calls_time_out", "calls to one child keep timing out, and no other finding explains it"},
     {"children", "mailbox_flood mailbox_full", "a mailbox is over half full, or was full"},
     {"children", "dead_letters", "casts were not delivered"},

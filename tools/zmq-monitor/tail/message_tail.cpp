@@ -43,10 +43,12 @@ std::string key_of(const Json& message) {
                        : maker + "/" + std::to_string(token);  // clients have no name, and equal numbers
 }
 
-/// "#9"; "#c9": the ninth call that clients made through the node.
+/// "#9". Tokens have up to 19 digits, and only need to tell neighbouring calls apart. Nodes of earlier
+/// releases mark the calls of clients: "#c9".
 std::string call_number(std::uint64_t token) {
+  constexpr std::uint64_t kNumbers = 99'991;  // a prime, so that every bit of the token counts
   const bool of_client = (token & kOfClient) != 0;
-  return (of_client ? "#c" : "#") + std::to_string(token & ~kOfClient);
+  return (of_client ? "#c" : "#") + std::to_string((token & ~kOfClient) % kNumbers);
 }
 
 std::string clock_of(std::int64_t time_us) {

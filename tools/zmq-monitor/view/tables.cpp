@@ -270,6 +270,8 @@ void print_last_move(std::ostream& out, const Json& events) {
 void print_explanation(std::ostream& out, const Json& child) {
   if (!child.value("known", false)) {
     out << "no node knows a child '" << field(child, "id") << "'\n";
+    if (child.value("id", "").find('/') != std::string::npos)
+      out << "a dormant entity or an ended workflow is only in the store: see hubctl inspect\n";
     return;
   }
   out << field(child, "id") << " (" << field(child, "type") << "), started through "

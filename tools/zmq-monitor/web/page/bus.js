@@ -47,7 +47,9 @@ function flowGraph(edges) {
     const points = isForward ?
       [[x0 + BOX, y0 + HIGH / 2], [x0 + BOX + GAP / 2, y0 + HIGH / 2], [x1 - GAP / 2, y1 + HIGH / 2], [x1, y1 + HIGH / 2]] :
       [[x0 + BOX / 3, y0], [x0 + BOX / 3, y0 - 30], [x1 + BOX * 2 / 3, y1 - 30], [x1 + BOX * 2 / 3, y1]];
-    const [x, y] = [0, 1].map((axis) => (points[0][axis] + 3 * points[1][axis] + 3 * points[2][axis] + points[3][axis]) / 8);
+    const t = isForward ? 0.35 : 0.5;  // edges cross in the middle
+    const weights = [(1 - t) ** 3, 3 * t * (1 - t) ** 2, 3 * t ** 2 * (1 - t), t ** 3];
+    const [x, y] = [0, 1].map((axis) => points.reduce((sum, point, at) => sum + weights[at] * point[axis], 0));
     return draw('g', {}, draw('path', {d: `M${points[0]}C${points.slice(1).join(' ')}`, 'stroke-width': 1 + Math.log10(1 + rate) / 2, 'marker-end': 'url(#arrow)'}),
       draw('text', {x, y: y + 4, class: 'rate'}, compact(rate)));
   };

@@ -296,8 +296,14 @@ function schedule() {
 
 // ---------------------------------------------------------------------------------------------------- children
 
+/// The server refuses a fourth question at once, and those of a tab that was just left may still be open.
+const openQuestions = new Set();
 async function ask(what, query) {
-  const answer = await fetch(`/api/${what}?${new URLSearchParams(query)}`);
+  while (openQuestions.size >= 3) await Promise.race(openQuestions);
+  const asked = fetch(`/api/${what}?${new URLSearchParams(query)}`);
+  const ended = asked.catch(() => {}).then(() => openQuestions.delete(ended));
+  openQuestions.add(ended);
+  const answer = await asked;
   if (!answer.ok) throw new Error((await answer.text()).trim() || `status ${answer.status}`);
   return answer.json();
 }

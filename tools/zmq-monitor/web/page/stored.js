@@ -15,6 +15,8 @@ function typeAndKey(select, input) {
 }
 
 const listStored = () => fillList($('stored'), async () => {
+  const id = $('stored-key').value.trim();
+  if ([...$('workflow-type').options].some((option) => id.startsWith(`${option.value}/`))) return [emptyRow('That is a workflow: see the tab Workflows.')];
   const page = await ask('entities', typeAndKey('stored-type', 'stored-key'));
   const rows = page.entities.map((one) => entityRow(one.id,
     `revision ${one.revision} · saved ${span(Math.max(0, page.now_us - one.saved_us) / 1000)} ago`, one.node ? chip(one.node) : 'dormant'));
