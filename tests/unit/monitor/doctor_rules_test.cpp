@@ -47,6 +47,11 @@ TEST_CASE("doctor: names a message that keeps failing, and a cycle of calls") {
         Names{"call_cycle"});
 }
 
+TEST_CASE("doctor: names descriptors that were used up until it could connect") {
+  CHECK(checks(with_journal({"nearly all file descriptors are in use: when they run out"})) ==
+        Names{"near_limit"});
+}
+
 TEST_CASE("doctor: the inexact reports of a planned move are no alarm, but a loss is") {
   auto of = well();
   auto& findings = of.now.nodes[0].answers[kMetrics]["findings"];

@@ -232,6 +232,16 @@ void check_earlier_losses(const std::string& node, const Json& journal, const Ex
   out.over(of.now_us - event.value("time_us", std::int64_t{0}), {Severity::warning, check, node, text, ""});
 }
 
+/// A node without descriptors accepts the doctor only when some are free again, so its metrics look well.
+void check_descriptors(const std::string& node, const Json& journal, const Examination& of, Findings& out) {
+  const auto event = newest_with("nearly all file descriptors are in use", journal);
+  if (event.is_null() || out.has("near_limit", node)) return;
+  out.happened(of.now_us - event.value("time_us", std::int64_t{0}),
+               {Severity::warning, "near_limit", node, "nearly all file descriptors were in use",
+                "look for a flood of connections or a leak, or raise the limit of open files (LimitNOFILE, "
+                "ulimit -n)"});
+}
+
 }  // namespace
 
 void check_timeouts(const Examination& of, Findings& out) {
@@ -254,6 +264,7 @@ void check_journals(const Examination& of, Findings& out) {
     check_journal(node, journal, of, out);
     check_earlier_losses(node, journal, of, out);
     check_failing_messages(node, journal, of, out);
+    check_descriptors(node, journal, of, out);
   }
   BadTimes(of).tell(of, out);
 }

@@ -64,6 +64,9 @@ class Findings {
   bool has(std::string_view check) const {
     return std::any_of(all_.begin(), all_.end(), [&](const Finding& f) { return f.check == check; });
   }
+  bool has(std::string_view check, std::string_view node) const {
+    return std::ranges::any_of(all_, [&](const Finding& f) { return f.check == check && f.node == node; });
+  }
   bool has_trouble() const {
     return std::any_of(all_.begin(), all_.end(), [](const Finding& f) { return f.severity != Severity::ok; });
   }
