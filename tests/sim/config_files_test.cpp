@@ -153,7 +153,7 @@ class Program {
 
 TEST_CASE("config files: generated programs run what the files say") {
   std::uint64_t from = 1;
-  std::uint64_t count = 40;
+  std::uint64_t count = 300;
   if (const char* wanted = std::getenv("PH_FILE_PROGRAMS")) {  // NOLINT(concurrency-mt-unsafe): one thread
     char* rest = nullptr;
     from = std::strtoull(wanted, &rest, 10);
@@ -164,6 +164,14 @@ TEST_CASE("config files: generated programs run what the files say") {
     CAPTURE(seed);
     Program(seed).play();
   }
+}
+
+TEST_CASE("config files: an apply that removes two rivals is no stop by hand") {
+  Site site({.one_seed = true, .follow_files = true}, {{"a", 1}, {"b", 1}});
+  site.file["b"] = 2;
+  site.restart(0, true);
+  site.roll();
+  CHECK(site.argument_of("b") == 2);
 }
 
 TEST_CASE("config files: a seed that boots alone neither loses an edit nor revives a stopped child") {
@@ -221,6 +229,17 @@ TEST_CASE("config files: a stop by hand holds although an earlier edit is not ap
   site.settle();
   site.roll();
   CHECK(site.argument_of("a") == -1);
+}
+
+TEST_CASE("config files: a stop holds for a durable child that a lone seed has started after an edit") {
+  Site site({.one_seed = true, .new_names = true}, {{"durable", 1}});
+  REQUIRE(site.stop("durable"));
+  site.file["durable"] = 2;
+  site.roll();
+  REQUIRE(site.argument_of("durable") == 2);
+  REQUIRE(site.stop("durable"));
+  site.roll();
+  CHECK(site.argument_of("durable") == -1);
 }
 
 TEST_CASE("config files: follow_files does not erase a durable child whose section is removed") {

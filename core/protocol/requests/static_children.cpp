@@ -12,6 +12,14 @@ namespace processhub::protocol {
 
 namespace {
 
+/// A node that booted alone has started the child from an edited section, but the stop of the earlier section
+/// has won the merge. Only its spec shows that a durable child comes from a file.
+bool is_outdated_stop(const SpecRecord& child, const StaticValue& value, std::uint64_t section_hash) {
+  if (!value.stopped) return false;
+  const auto hash = spec_hash(child.spec);
+  return value.spec_hash != hash && (child.is_static || (child.spec.kind->durable && hash == section_hash));
+}
+
 std::uint64_t value_hash(const StaticValue& v) {
   return (hash64(v.id) ^ v.spec_hash) * 0x9E3779B97F4A7C15ULL + (v.version << 1 | (v.stopped ? 1 : 0)) +
          v.writer.hash();
@@ -110,7 +118,8 @@ void StaticChildren::on_stopped(std::string_view id) {
 void StaticChildren::on_removed(const SpecRecord& child) {
   const auto& id = child.spec.id;
   const auto* value = value_of(id);
-  if (child.is_static && (value == nullptr || value->stopped || value->spec_hash != kApplied)) {
+  if (child.is_static &&
+      (value == nullptr || value->spec_hash != kApplied)) {  // an apply can remove several rivals
     if (value == nullptr || !is_revived(child, *value)) set(id, spec_hash(child.spec), true);
     return;
   }
@@ -427,10 +436,12 @@ void StaticChildren::check_value(const StaticValue& value, const FormerDeclarers
 
 void StaticChildren::start_if_missing(std::size_t index) {
   const auto& spec = sections_[index];
-  if (registry_.winner(spec.id) != nullptr) {
+  if (const auto* child = registry_.winner(spec.id)) {
     const auto* value = value_of(spec.id);
     if (value == nullptr) {
       renew(index);  // it has outlived all nodes
+    } else if (is_outdated_stop(*child->spec, *value, sections_.hash_at(index))) {
+      set(spec.id, spec_hash(child->spec->spec), false);
     } else if (const bool was_removed = value->spec_hash == kSectionRemoved && !value->stopped;
                was_removed || value->awaits) {
       set(spec.id, was_removed ? sections_.hash_at(index) : value->spec_hash, value->stopped);
