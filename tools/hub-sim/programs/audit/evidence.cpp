@@ -141,8 +141,8 @@ bool Evidence::awaits_message(int number, Moment from, Moment until) const {
     const auto runs = runs_of(message);
     const auto& step = *message.step;
     return message.worker == number && !step.has("shared") && !step.has("misfit") && !step.has("key") &&
-           (runs.empty() || runs.front()->began > until) && is_stored(message) &&
-           !may_be_removed(number, message.issued, true);
+           (runs.empty() ? !may_miss_subscription(message) : runs.front()->began > until) &&
+           is_stored(message) && !may_be_removed(number, message.issued, true);
   });
 }
 
