@@ -27,8 +27,8 @@ struct World {
     client = &cluster.add_client("client", {"a"});
     cluster.run_for(100ms);
   }
-  void subscribe(std::vector<std::string> patterns) {
-    client->subscribe(std::move(patterns));
+  void subscribe(const std::vector<std::string>& patterns) {
+    client->subscribe(patterns);
     cluster.run_for(50ms);
   }
   void publish(const std::string& node, const std::string& topic, const std::string& body) {

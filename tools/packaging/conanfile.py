@@ -28,6 +28,9 @@ class ProcessHub(ConanFile):
     default_options = dict.fromkeys(LOADED, True) | {
         f"{reference.split('/')[0]}/*:shared": True for reference in LOADED.values()}
 
+    def _has(self, part: str) -> bool:
+        return bool(self.options.get_safe(part))  # type: ignore[attr-defined]
+
     def set_version(self) -> None:
         text = (ROOT / 'CMakeLists.txt').read_text(encoding='utf-8')
         self.version = re.findall(r'project\(processhub VERSION (\S+)', text)[0]
@@ -38,7 +41,7 @@ class ProcessHub(ConanFile):
 
     def requirements(self) -> None:
         self.requires('msgpack-cxx/[>=4.1]', transitive_headers=True)
-        for reference in (*LINKED, *(one for part, one in LOADED.items() if self.options.get_safe(part))):
+        for reference in (*LINKED, *(one for part, one in LOADED.items() if self._has(part))):
             self.requires(reference)
 
     def validate(self) -> None:
@@ -52,7 +55,7 @@ class ProcessHub(ConanFile):
     def generate(self) -> None:
         toolchain = CMakeToolchain(self)
         for part in ('tools', 'tests', 'examples', *LOADED):
-            toolchain.cache_variables[f'PROCESSHUB_{part.upper()}'] = bool(self.options.get_safe(part))
+            toolchain.cache_variables[f'PROCESSHUB_{part.upper()}'] = self._has(part)
         toolchain.generate()
         CMakeDeps(self).generate()
         PkgConfigDeps(self).generate()

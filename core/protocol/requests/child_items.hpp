@@ -38,7 +38,7 @@ class ChildItems {
     outcomes_.reserve(count);
   }
   bool is_full() const { return items_.size() == items_.capacity(); }
-  std::size_t add(std::string id) {
+  std::size_t add(std::string id) {  // NOLINT(performance-unnecessary-value-param): it is moved
     if (outcomes_.size() == items_.size()) outcomes_.emplace_back();
     outcomes_[items_.size()].id = std::move(id);
     items_.emplace_back();
@@ -73,7 +73,7 @@ class ChildItems {
     if (error) fail(at, std::move(*error));
   }
   /// Also an item that has succeeded. The first error stays.
-  void fail(std::size_t at, Error error) {
+  void fail(std::size_t at, Error error) {  // NOLINT(performance-unnecessary-value-param): it is moved
     end(at);
     if (outcomes_[at].error) return;
     outcomes_[at].error = std::move(error);

@@ -158,8 +158,8 @@ TEST_CASE("hub: one SIGTERM ends the wait of every hub") {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   while (runtime::termination_waiters() < 2 && std::chrono::steady_clock::now() < deadline)
     std::this_thread::yield();
-  REQUIRE(pthread_kill(threads[0].native_handle(), SIGTERM) ==
-          0);  // NOLINT(bugprone-bad-signal-to-kill-thread): it is blocked
+  // NOLINTNEXTLINE(bugprone-bad-signal-to-kill-thread): it is blocked
+  REQUIRE(pthread_kill(threads[0].native_handle(), SIGTERM) == 0);
   for (auto& thread : threads) thread.join();
   for (auto& hub : hubs) CHECK(hub.cast("c1", Get{}).error().code == ErrorCode::stopped);
   REQUIRE(pthread_sigmask(SIG_UNBLOCK, &term, nullptr) == 0);

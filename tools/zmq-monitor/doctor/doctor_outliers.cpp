@@ -1,4 +1,6 @@
 // The part of the doctor that compares the nodes with each other.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -79,8 +81,9 @@ void compare_failures(const NodeLook& node, const Nodes& all, Findings& out) {
     out.happened(
         failing.value("ago_ms", std::int64_t{0}) * 1'000,
         {Severity::warning, "node_differs", node.name,
-         number(100 * share.own) + " % of the messages to the type '" + type + "' fail here, mostly with '" +
-             error + "', and " + number(100 * share.others) + " % on the other nodes",
+         fmt::format(
+             "{} % of the messages to the type '{}' fail here, mostly with '{}', and {} % on the other nodes",
+             number(100 * share.own), type, error, number(100 * share.others)),
          "check whether the last deployment has reached this node, and what only this node depends on"});
   }
 }

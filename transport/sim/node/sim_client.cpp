@@ -65,11 +65,11 @@ void SimClient::publish(const PublishArgs& what) {
                           .deadline = now() + kCastPatience}));
 }
 
-void SimClient::subscribe(std::vector<std::string> patterns) {
+void SimClient::subscribe(const std::vector<std::string>& patterns) {
   for (const auto id : std::exchange(subscriptions_, {})) topics().remove(id);
-  for (auto& pattern : patterns)
+  for (const auto& pattern : patterns)
     subscriptions_.push_back(topics().add(
-        std::move(pattern), [this](const TopicMessage& message) { heard_.push_back(message); },
+        pattern, [this](const TopicMessage& message) { heard_.push_back(message); },
         [this](const Missed& loss) { missed_.push_back(loss); }));
   static_cast<void>(
       tell({.kind = protocol::ClientRequest::Kind::subscribe, .deadline = now() + kCastPatience}));

@@ -29,7 +29,7 @@ class SimClient final : public runtime::ClientDriver {
   NodeId id() const { return core().self(); }
   void publish(const PublishArgs& what);
   /// Replaces its subscriptions.
-  void subscribe(std::vector<std::string> patterns);
+  void subscribe(const std::vector<std::string>& patterns);
   const std::vector<TopicMessage>& heard() const { return heard_; }
   const std::vector<Missed>& missed() const { return missed_; }
   NodeId gateway() const { return gateway_; }
