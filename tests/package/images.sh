@@ -7,9 +7,13 @@ base=$(realpath "$1") work=$(realpath -m "$2")
 export BUILDAH_ISOLATION=chroot
 
 step() { printf '\n-- %s\n' "$*"; }
-buildah() { command buildah --storage-driver vfs --root "$work/storage" --runroot "$work/run" "$@"; }
+storage=(--storage-driver vfs --root "$work/storage" --runroot "$work/run")
+buildah() { command buildah "${storage[@]}" "$@"; }
 build() { buildah build --layers --pull-never "$@"; }
-run() { buildah run "$(buildah from --pull-never "localhost/$1")" -- "${@:2}" </dev/null; }
+run() {  # run IMAGE COMMAND...: in a network of its own
+  unshare --net sh -c 'ip link set lo up && exec buildah "$@"' - "${storage[@]}" \
+    run "$(buildah from --pull-never "localhost/$1")" -- "${@:2}" </dev/null
+}
 trap 'buildah rm --all >/dev/null' EXIT
 
 step "the base image"
@@ -37,9 +41,8 @@ build -t shop "$work/shop"
 step "a node of each image, without root"
 # shellcheck disable=SC2016
 node='[[ $(id -u) != 0 ]] && ! command -v g++ || exit 1
-hubd --name a --listen ipc:///data/a --plugin "$0" & trap "kill $!" EXIT
-hubctl --connect ipc:///data/a start c --type counter && [[ $(hubctl --connect ipc:///data/a call c add "{\"by\": 2}") == *2* ]] &&
-  zmq-monitor ipc:///data/a doctor && command -v curl'
+hubd --name a --listen tcp://127.0.0.1:7001 --plugin "$0" & trap "kill $!" EXIT
+hubctl start c --type counter && [[ $(hubctl call c add "{\"by\": 2}") == *2* ]] && zmq-monitor doctor && command -v curl'
 run processhub bash -c "$node" /usr/lib/processhub/libcounter.so
 run shop bash -c "$node" /usr/lib/processhub/libshop.so
 printf '\nthe images run the demo and a node\n'
