@@ -16,8 +16,9 @@ version=$("$conan" inspect "$here/../../tools/packaging" | sed -n 's/^version: /
 "$conan" create "$here/../../tools/packaging" --no-remote --profile "$work/system"
 
 "$conan" install --requires "processhub/$version" --no-remote --profile "$work/system" -g CMakeToolchain -g CMakeDeps -of "$work/generated"
+# g++ 12 has false warnings at -O3.
 cmake -G Ninja -S "$here/consumer" -B "$work/consumer" --toolchain "$work/generated/conan_toolchain.cmake" \
-  -DCMAKE_BUILD_TYPE=Release -DWANTED_VERSION="$version"
+  -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE=-O2 -DWANTED_VERSION="$version"
 cmake --build "$work/consumer"
 grep -q "^processhub_DIR:PATH=$CONAN_HOME/" "$work/consumer/CMakeCache.txt"
 [[ $("$work/consumer/consumer") == "processhub runs outside its tree" ]]
