@@ -41,7 +41,7 @@ void stored::describe_record(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   if (lacks_store(r.hub.store(), r.answer)) return;
-  r.hub.store()->ask(store::Read{id, 1}, [answer = r.answer, id](const store::Read::Answer& read) {
+  const auto show = [answer = r.answer, id](const auto& read) {
     if (read.rows.empty() || read.rows.front().id != id)
       return answer(error_reply({ErrorCode::no_such_child, "the store has no child '" + id + "'"}));
     const auto& row = read.rows.front();
@@ -49,7 +49,9 @@ void stored::describe_record(AdminAsked& r) {
                              {"saved_us", row.saved},
                              {"bytes", row.record ? row.record->size() : 0},
                              {"generation", row.generation.str()}})});
-  });
+  };
+  if (r.is_entity(id)) return r.hub.store()->ask(store::ListEntities{id, {}, 1, true}, show);
+  r.hub.store()->ask(store::Read{id, 1}, show);
 }
 
 Json first_mistake(const AdminHub& hub, const Json& records, bool lenient) {

@@ -94,6 +94,7 @@ TEST_CASE("entities: hubctl lists them with their state, and activates none") {
     node({"call", "shelf/1", "put", R"({"key": "k"})"});
     CHECK(node({"entities", "shelf", "--state"})[0]["state"]["password"] == "***");
     CHECK(eventually([&] { return has(node.doctor(), "entities: 1 active, 2 stored"); }));
+    CHECK(node({"lookup", "shelf/1"})["stored"]["bytes"] > 0);
   });
 }
 

@@ -218,14 +218,14 @@ void ChildrenTree::add(const Json& child, bool shown) {
 namespace {
 void print_stored(std::ostream& out, const Json& stored) {
   if (stored.contains("error")) return print_fields(out, stored);
-  if (stored.value("bytes", stored.value("revision", std::uint64_t{0})) == 0)
+  if (stored.value("bytes", std::uint64_t{0}) == 0)
     return print_fields(out, {{"revision", "none yet: it began from its args"}});
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::system_clock::now().time_since_epoch());
   const auto age = now - std::chrono::microseconds(stored.value("saved_us", std::int64_t{0}));
   Json fields{{"revision", stored.value("revision", std::uint64_t{0})},
               {"saved", short_time(std::max<std::int64_t>(0, age.count() / 1000)) + " ago"}};
-  for (const auto* key : {"bytes", "generation"})  // the list of entities has neither
+  for (const auto* key : {"bytes", "generation"})
     if (stored.contains(key)) fields[key] = stored[key];
   print_fields(out, fields);
 }

@@ -47,14 +47,7 @@ Result<Question> ask_list(const Command& c) {
 void add_stored(Client& client, const Command& command, Json& child) {
   if (!child.value("durable", false)) return;
   const auto patience = std::min(command.timeout, std::chrono::milliseconds(2'000));
-  const auto& id = command.words[0];
-  auto stored = ask(client, {"stored", {{"id", id}}}, patience);
-  if (!stored && stored.error().code == ErrorCode::no_such_child) {  // entities have a table of their own
-    const auto page = ask(client, {"entities", {{"prefix", id}, {"most", 1}}}, patience);
-    for (const auto& row : page ? page->at("entities") : Json::array())
-      if (row.at("id") == id)
-        stored = Json{{"revision", row.at("revision")}, {"saved_us", row.at("saved_us")}};
-  }
+  const auto stored = ask(client, {"stored", {{"id", command.words[0]}}}, patience);
   child["stored"] = stored ? *stored : Json{{"error", stored.error().message}};
 }
 
