@@ -99,7 +99,8 @@ void metrics(AdminAsked& r) {
     out["findings"].push_back({{"check", one.check},
                                {"text", one.text},
                                {"advice", one.advice},
-                               {"ago_ms", one.ago / std::chrono::milliseconds(1)}});
+                               {"ago_ms", one.ago / std::chrono::milliseconds(1)},
+                               {"routine", one.is_routine}});
   r.ok(out);
 }
 

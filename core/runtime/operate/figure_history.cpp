@@ -71,7 +71,7 @@ std::vector<FigureFinding> FigureHistory::findings() const {
 }
 
 void FigureHistory::add_loss(std::size_t figure, std::vector<FigureFinding>& out) const {
-  const auto& [series, check, text, advice] = loss_figures()[figure];
+  const auto& [series, check, text, advice, is_routine] = loss_figures()[figure];
   const auto& last = samples_.back();
   const auto total = last.losses[figure];
   const auto recent =
@@ -81,7 +81,7 @@ void FigureHistory::add_loss(std::size_t figure, std::vector<FigureFinding>& out
   const auto seen =
       std::ranges::find_if(samples_, [&](const Sample& one) { return one.losses[figure] == total; });
   out.push_back({std::string(check), rounded(lost) + " " + std::string(text), std::string(advice),
-                 last.time - seen->time});
+                 last.time - seen->time, is_routine});
 }
 
 /// It has grown in each quarter of the time, and by similar amounts. That excludes a single step, and a

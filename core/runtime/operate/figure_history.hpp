@@ -17,6 +17,7 @@ struct FigureFinding {
   std::string text{};
   std::string advice{};
   Duration ago{};  ///< of the last loss; zero: it lasts
+  bool is_routine = false;
 };
 
 class FigureHistory {

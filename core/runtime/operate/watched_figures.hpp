@@ -17,6 +17,7 @@ struct LossFigure {
   std::string_view check{};  ///< the code of its finding
   std::string_view text{};   ///< follows the count. Empty: a more specific rule reports `check`
   std::string_view advice{};
+  bool is_routine = false;  ///< healthy clusters cause it too, so it is shown but is never an alarm
 };
 
 struct LevelFigure {

@@ -55,9 +55,10 @@ TEST_CASE("doctor: names descriptors that were used up until it could connect") 
 TEST_CASE("doctor: the inexact reports of a planned move are no alarm, but a loss is") {
   auto of = well();
   auto& findings = of.now.nodes[0].answers[kMetrics]["findings"];
-  findings = {{{"check", "publications_uncertain"}, {"text", "3 subscribers"}, {"ago_ms", 0}}};
+  findings = {
+      {{"check", "publications_uncertain"}, {"text", "3 subscribers"}, {"ago_ms", 0}, {"routine", true}}};
   CHECK(worst(examine(of)) == Severity::ok);
-  findings[0]["check"] = "publications_lost";
+  findings[0].update({{"check", "publications_lost"}, {"routine", false}});
   CHECK(worst(examine(of)) == Severity::warning);
 }
 

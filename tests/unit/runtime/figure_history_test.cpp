@@ -102,7 +102,15 @@ TEST_CASE("figures: a loss is reported for a minute, with its age") {
   REQUIRE(checks_of(found) == Names{"publications_refused"});
   CHECK(found[0].text.starts_with("7 reliable publications"));
   CHECK(found[0].ago == 30s);
+  CHECK_FALSE(found[0].is_routine);
   CHECK(findings_after(90, lose).empty());
+}
+
+TEST_CASE("figures: a possible loss of publications is routine, because planned moves cause it") {
+  const auto found = findings_after(
+      10, [](MetricSources& sources, std::uint64_t) { sources.meters.core.topic_gaps[0] = 3; });
+  REQUIRE(checks_of(found) == Names{"publications_uncertain"});
+  CHECK(found[0].is_routine);
 }
 
 TEST_CASE("figures: a limit is near by its share, unless gigabytes are left") {

@@ -101,8 +101,7 @@ void check_figures(const NodeLook& node, Findings& out) {
     const auto ago_us = one.value("ago_ms", std::int64_t{0}) * 1'000;
     Finding found{Severity::warning, one.value("check", ""), node.name, one.value("text", ""),
                   one.value("advice", "")};
-    // Each planned move causes these, and the other causes have findings of their own.
-    if (found.check == "publications_uncertain")
+    if (one.value("routine", false))
       out.over(ago_us, std::move(found));
     else
       out.happened(ago_us, std::move(found));
