@@ -14,8 +14,7 @@ class BadTimes {
  public:
   explicit BadTimes(const Examination& of) {
     for (const auto& [teller, journal] : of.journals) {
-      const auto events = journal.value("events", Json::array());
-      for (const auto& event : events) {
+      for (const auto& event : events_of(journal)) {
         const auto text = event.value("text", "");
         const auto name_end = text.find('/');
         const auto says = text.find(" is ");
@@ -125,7 +124,7 @@ void check_log_file(const std::string& node, const Json& events, Findings& out) 
 /// What nodes said themselves.
 void check_journal(const std::string& node, const Json& journal, const Examination& of, Findings& out) {
   const auto now_us = of.now_us;
-  const auto events = journal.value("events", Json::array());
+  const auto& events = events_of(journal);
   check_log_file(node, events, out);
   for (std::size_t i = 0; i < events.size(); ++i) {
     const auto text = events[i].value("text", "");
@@ -171,7 +170,7 @@ void check_failing_messages(const std::string& node, const Json& journal, const 
   constexpr std::string_view kRetried = ") is retried after attempt ";
   constexpr int kNoAccident = 3;
   std::map<std::string, std::pair<std::int64_t, Finding>> newest;  // by code
-  for (const auto& event : journal.value("events", Json::array())) {
+  for (const auto& event : events_of(journal)) {
     const auto text = event.value("text", "");
     if (!text.starts_with("child '")) continue;
     const auto ago_us = of.now_us - event.value("time_us", std::int64_t{0});
@@ -195,8 +194,7 @@ void check_crashes(const Examination& of, Findings& out) {
   constexpr int kNoAccident = 3;                               // within kRecent_us
   std::map<std::pair<std::string, std::string>, int> crashes;  // by node and child
   for (const auto& [node, journal] : of.journals) {
-    const auto events = journal.value("events", Json::array());
-    for (const auto& event : events) {
+    for (const auto& event : events_of(journal)) {
       const bool recent = of.now_us - event.value("time_us", std::int64_t{0}) < kRecent_us;
       if (!recent || event.value("part", "") != "children") continue;
       const bool crashed = event.value("text", "").rfind("crashed and restarted", 0) == 0;
@@ -215,7 +213,7 @@ void check_crashes(const Examination& of, Findings& out) {
 /// The newest event of the journal whose text has `mark`; null: none.
 Json newest_with(std::string_view mark, const Json& journal) {
   Json newest;
-  for (const auto& event : journal.value("events", Json::array()))
+  for (const auto& event : events_of(journal))
     if (event.value("text", "").find(mark) != std::string::npos) newest = event;
   return newest;
 }
@@ -224,7 +222,7 @@ Json newest_with(std::string_view mark, const Json& journal) {
 void check_earlier_losses(const std::string& node, const Json& journal, const Examination& of,
                           Findings& out) {
   Json event;
-  for (const auto& one : journal.value("events", Json::array()))
+  for (const auto& one : events_of(journal))
     if (!dead_letter_detail(one.value("text", "")).empty()) event = one;
   if (event.is_null()) return;
   const auto text = event.value("text", "");

@@ -19,8 +19,7 @@ std::string why_down(const Examination& of, const NodeLook& node) {
   std::string why;
   std::int64_t newest = 0;
   for (const auto& [teller, journal] : of.journals) {
-    const auto events = journal.value("events", Json::array());
-    for (const auto& event : events) {
+    for (const auto& event : events_of(journal)) {
       const auto time = event.value("time_us", std::int64_t{0});
       const auto text = event.value("text", "");
       if (time < newest || text.rfind(begin, 0) != 0) continue;

@@ -74,8 +74,7 @@ void check_repeats(const Examination& of, Findings& out) {
   for (const auto& kind : kKinds) {
     std::map<std::string, Times> most;  // as the node has seen it that has seen most
     for (const auto& [teller, journal] : of.journals)
-      for (const auto& [name, times] :
-           count_in(teller, journal.value("events", Json::array()), kind, of.now_us))
+      for (const auto& [name, times] : count_in(teller, events_of(journal), kind, of.now_us))
         if (times.count > most[name].count) most[name] = times;
     for (const auto& [name, times] : most)
       if (times.count >= kRepeats && of.now_us - times.last_us <= kRecent_us)

@@ -29,8 +29,7 @@ std::string last_letter(const NodeLook& node, const Examination& of, std::string
   std::string out;
   for (const auto& [teller, journal] : of.journals) {
     if (teller != node.name) continue;
-    const auto events = journal.value("events", Json::array());
-    for (const auto& event : events) {
+    for (const auto& event : events_of(journal)) {
       const auto text = event.value("text", "");
       const auto detail = dead_letter_detail(text);
       if (detail.empty() || event.value("time_us", std::int64_t{0}) < since_us ||

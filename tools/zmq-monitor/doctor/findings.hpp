@@ -86,6 +86,13 @@ class Findings {
   std::vector<Finding> all_{};
 };
 
+/// The events of a node's journal, without a copy.
+inline const Json& events_of(const Json& journal) {
+  static const auto none = Json::array();
+  const auto found = journal.find("events");
+  return found == journal.end() ? none : *found;
+}
+
 /// The same life of a node in the look before; null: it did not answer then.
 const NodeLook* earlier_look(const Examination& of, const NodeLook& node);
 
