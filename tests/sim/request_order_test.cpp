@@ -8,6 +8,14 @@ using protocol::event::Select;
 
 const ChildSpec kX{.id = "x", .type = "probe"};
 
+/// A stop of x then waits for node c.
+void start_with_paused_descendant(ProbeCluster& lab) {
+  lab.start(kX);
+  lab.start({.id = "below", .type = "probe", .parent = "x"});
+  REQUIRE(lab.outcome(lab.cluster.migrate("a", "below", "c")) == "ok");
+  lab.cluster.pause("c");
+}
+
 TEST_CASE("request order: an edit and a move that are queued behind a start find its child") {
   ProbeCluster lab;
   auto& cluster = lab.cluster;
@@ -66,10 +74,7 @@ TEST_CASE("request order: a later stop ends an earlier ensure and move, which le
 TEST_CASE("request order: a waiting stop by prefix holds up only the starts that it would select") {
   ProbeCluster lab;
   auto& cluster = lab.cluster;
-  lab.start(kX);
-  lab.start({.id = "below", .type = "probe", .parent = "x"});
-  REQUIRE(lab.outcome(cluster.migrate("a", "below", "c")) == "ok");
-  cluster.pause("c");
+  start_with_paused_descendant(lab);
   cluster.stop("a", Select::ids, {"x"});
   cluster.start("a", {kX});
   cluster.stop("a", Select::prefix, {"x"});
@@ -124,10 +129,7 @@ TEST_CASE("request order: generated requests end in time, and the last start or 
 TEST_CASE("request order: the timeout of a stop names what each child waited for") {
   ProbeCluster lab;
   auto& cluster = lab.cluster;
-  lab.start(kX);
-  lab.start({.id = "below", .type = "probe", .parent = "x"});
-  REQUIRE(lab.outcome(cluster.migrate("a", "below", "c")) == "ok");
-  cluster.pause("c");
+  start_with_paused_descendant(lab);
   const auto& stop = cluster.stop("a", Select::ids, {"x"}, {.timeout = 300ms});
   REQUIRE(lab.outcome(stop) == "ok");
   REQUIRE(stop.stopped.children.size() == 2);
