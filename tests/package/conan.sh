@@ -7,6 +7,7 @@ conan=$1 work=$(realpath -m "$2")
 export CONAN_HOME=$work/home
 
 rm -rf "$work" && mkdir -p "$work"
+cd "$work" # Conan adds a CMakeUserPresets.json to a current folder that has a CMakeLists.txt
 "$conan" profile detect
 version=$("$conan" inspect "$here/../../tools/packaging" | sed -n 's/^version: //p')
 {
