@@ -90,9 +90,9 @@ install(FILES "${PROJECT_SOURCE_DIR}/tools/python/processhub_session.py"
   DESTINATION "${CMAKE_INSTALL_DATADIR}/processhub/python" COMPONENT programs)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" "${PROJECT_SOURCE_DIR}/CHANGELOG.md" "${PROJECT_SOURCE_DIR}/README.md"
   DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT programs)
-# Side by side as in the source, because the pages link to the examples.
+# Side by side as in the source, because the pages link to the examples. A reader may have made keys there.
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs" "${PROJECT_SOURCE_DIR}/examples"
-  DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT programs PATTERN CMakeLists.txt EXCLUDE)
+  DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT programs PATTERN CMakeLists.txt EXCLUDE PATTERN *.key EXCLUDE)
 
 if(PROJECT_IS_TOP_LEVEL)
   include(ph_packages)
