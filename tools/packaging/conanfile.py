@@ -12,7 +12,8 @@ from conan.tools.gnu import PkgConfigDeps
 ROOT = Path(__file__).resolve().parents[2]
 SOURCES = ('CMakeLists.txt', 'LICENSE', 'README.md', 'CHANGELOG.md', 'cmake/*', 'core/*', 'strategies/*',
            'transport/*')
-LINKED = ('zeromq/[>=4.3.4 <5]', 'cppzmq/[>=4.9 <5]', 'boost/[>=1.74 <2]', 'fmt/[>=9]', 'spdlog/[>=1.10 <2]',
+# Conan's cppzmq and spdlog pin one version of zeromq and of fmt, so they must be resolved first.
+LINKED = ('cppzmq/[>=4.9 <5]', 'zeromq/[>=4.3.4 <5]', 'boost/[>=1.74 <2]', 'spdlog/[>=1.10 <2]', 'fmt/[>=9]',
           'nlohmann_json/[>=3.11 <4]', 'abseil/[>=20220623.0]', 'xxhash/[>=0.8 <1]', 'sqlite3/[>=3.38 <4]')
 # By option. A node loads these at run time, so they must be shared libraries.
 LOADED = {'postgresql': 'libpq/[>=15]', 'gateway': 'libmicrohttpd/[>=0.9.75]', 'otlp': 'libcurl/[>=7.88 <9]'}
