@@ -30,6 +30,15 @@ find_path(cppzmq_header_dir zmq.hpp)  # one header on top of libzmq
 mark_as_advanced(cppzmq_header_dir)
 ph_require(cppzmq_header_dir cppzmq cppzmq-dev)
 
+# ph_forget(<module>): after a refusal, so that the next run searches again and sees the cure.
+function(ph_forget module)
+  foreach(library IN LISTS ${module}_LIBRARIES)
+    unset(pkgcfg_lib_${module}_${library} CACHE)
+  endforeach()
+  unset(${module}_FOUND CACHE)
+  unset(${module}_header_dir CACHE)
+endfunction()
+
 # ph_pkg_config_library(<target> <module> <header> <Debian package> [<other cure>])
 # Some pkg-config files name the include folders of their private dependencies, which must not come before ours. So
 # this takes only the folder of the header.
@@ -39,8 +48,12 @@ macro(ph_pkg_config_library target module header package)
     pkg_check_modules(${module} QUIET ${module})
   endif()
   if(${module}_FOUND)
-    find_path(${module}_header_dir ${header} HINTS ${${module}_INCLUDEDIR} ${${module}_INCLUDE_DIRS} REQUIRED)
+    find_path(${module}_header_dir ${header} HINTS ${${module}_INCLUDEDIR} ${${module}_INCLUDE_DIRS})
     mark_as_advanced(${module}_header_dir)
+  endif()
+  if(NOT ${module}_header_dir)
+    ph_forget(${module})
+  elseif(${module}_FOUND)
     target_include_directories(${target} INTERFACE "${${module}_header_dir}")
     target_link_libraries(${target} INTERFACE ${${module}_LINK_LIBRARIES})
     if(${module}_LINK_LIBRARIES MATCHES "^[^;]*\\.a(;|$)")  # an archive needs its private dependencies too
@@ -54,6 +67,7 @@ ph_pkg_config_library(ph_dep_xxhash libxxhash xxhash.h libxxhash-dev)
 ph_pkg_config_library(ph_dep_sqlite sqlite3 sqlite3.h libsqlite3-dev)
 if(sqlite3_FOUND AND sqlite3_VERSION VERSION_LESS 3.38)
   string(APPEND ph_missing_lines "\n  SQLite 3.38 or later, not ${sqlite3_VERSION}")
+  ph_forget(sqlite3)
 endif()
 
 # ph_loaded_library(<target> <module> <header> <package> <option>...): a library that core/base/shared_library.hpp loads
@@ -79,6 +93,7 @@ function(ph_loaded_library target module header package)
     string(APPEND ph_missing_lines
       "\n  ${module} as a shared library, because a node loads it at run time; ${file} is static."
       "\n    With Conan pass -o '${module}/*:shared=True', with vcpkg use the triplet x64-linux-dynamic, or configure with${ways_out}")
+    ph_forget(${module})
     list(APPEND ph_missing_packages ${package})
     return(PROPAGATE ph_missing_packages ph_missing_lines)
   endif()

@@ -24,6 +24,10 @@ if(NOT PROCESSHUB_SANITIZE)
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/optional_libraries.sh" "${PROJECT_BINARY_DIR}")
   set_tests_properties(package/optional_libraries_are_loaded_on_demand PROPERTIES LABELS package TIMEOUT 120)
 
+  add_test(NAME package/unfit_libraries_are_refused_until_they_are_replaced
+    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/unfit_libraries.sh" "${PROJECT_SOURCE_DIR}" "${CMAKE_COMMAND}" "${CMAKE_CXX_COMPILER}")
+  set_tests_properties(package/unfit_libraries_are_refused_until_they_are_replaced PROPERTIES LABELS package TIMEOUT 120)
+
   add_test(NAME package/python_client_is_installed_by_pip
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/python.sh" "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}")
   add_test(NAME package/there_is_one_version_number
