@@ -57,6 +57,10 @@ run 0 install
 run 3 fmt
 grep -q 'needs clang-format 14' "$box/out" || fail "fmt does not say what it needs"
 rm "$box/bin/apt-cache"
+mv "$box/bin/dpkg-query" "$box" # a system that is no Debian
+run 3 fmt
+grep -q 'needs clang-format 14' "$box/out" || fail "fmt does not say what it needs outside Debian"
+mv "$box/dpkg-query" "$box/bin"
 
 # The linters look at what is new since a commit, which only a run that has passed may move.
 for tool in git sed awk sort; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
