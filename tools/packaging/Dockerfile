@@ -18,10 +18,12 @@ RUN export CCACHE_DISABLE=1 && tools/dev build release demo plugin_counter && to
 CMD ["tools/dev", "demo"]
 
 # A node, with hubctl, zmq-monitor and the plugin of examples/counter. curl is for health checks.
+# A user id without an account, as in compose.yaml, has the group 0, which therefore may write to /data.
 FROM $BASE AS node
 RUN --mount=from=sdk,source=/src/build/release/packages,target=/packages \
     apt-get update && apt-get install -y --no-install-recommends curl /packages/libprocesshub[0-9]*.deb /packages/processhub_*.deb \
- && rm -r /var/lib/apt/lists/* && useradd --uid 2000 --user-group --create-home --home-dir /data hub
+ && rm -r /var/lib/apt/lists/* && useradd --uid 2000 --user-group --create-home --home-dir /data hub \
+ && chgrp 0 /data && chmod 770 /data
 COPY --from=sdk /src/build/release/libcounter.so /usr/lib/processhub/
 USER 2000:2000
 WORKDIR /data

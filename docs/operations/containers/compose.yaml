@@ -4,7 +4,6 @@ services:
     image: processhub # from tools/packaging/Dockerfile; later your own, with your plugin
     user: ${OWNER:?set it to the owner of the keys, as in OWNER=$(id -u)}
     command: [hubd, --config, /etc/processhub/hub.ini]
-    init: true # reaps the processes that a crashed host has started
     environment:
       PLUGIN: /usr/lib/processhub/libcounter.so
     volumes:
