@@ -87,7 +87,7 @@ def run_readme(root, build, cxx, work):
     [command] = [text for _, text in blocks(readme, "sh") if text.startswith("g++ ")]
     (work / "main.cpp").write_text(PORT.sub("127.0.0.1:0", program), encoding="utf-8")
     (work / "core").symlink_to(root.resolve() / "core")
-    command = command.replace("g++", cxx, 1).replace("build/dev", str(build))
+    command = command.replace("g++", cxx, 1).replace("$PWD/", "").replace("build/dev", str(build))
     twice = f'set -x; [ "$({command})" = 1 ] && [ "$(./a.out)" = 2 ]'
     yield "README.md", run(["sh", "-c", twice], cwd=work, timeout=180)
 
