@@ -78,9 +78,6 @@ def audit(ledger):
 
 
 def go_on_from_store(cluster, old, new):
-    if '--durable' not in run(old, cluster.endpoints['a'], 'start', '--help').stdout:
-        print('the old version stores nothing')
-        return
     node = cluster.endpoints['a']
     for total, programs in enumerate((old, new), 1):
         cluster.start('a', programs, '--store', f'sqlite:{cluster.folder}/store.db')
@@ -283,6 +280,19 @@ def compare_answers(old, new, endpoint, of_old):
             check(f'the {asker} hubctl tells of {words} without {sorted(missing)}', not missing)
 
 
+def use_stores(cluster, old, new):
+    go_on_from_store(cluster, old, new)
+    servers = ['postgresql://localhost'] if 'PGPORT' in os.environ else []
+    for store in (f'sqlite:{cluster.folder}/store.db', *servers):
+        if format_of(old) >= 2:
+            share_store(cluster, old, new, store)
+        if format_of(old) < format_of(new):
+            upgrade_store(cluster, old, new, store)
+        elif not (sources_of(old) / 'core/api/subscriptions.hpp').exists():
+            add_subscription(cluster, old, new, store)
+    refuse_keys(cluster, old, new)
+
+
 def main():
     old, new = (Path(folder).resolve() for folder in sys.argv[1:3])
     rounds = int(sys.argv[3]) if len(sys.argv) > 3 else 1
@@ -292,17 +302,9 @@ def main():
     try:
         run_old_demo(cluster.folder, old, new)
         open_each_format(cluster, new)
-        go_on_from_store(cluster, old, new)
-        servers = ['postgresql://localhost'] if 'PGPORT' in os.environ else []
-        for store in (f'sqlite:{cluster.folder}/store.db', *servers):
-            if format_of(old) >= 2:
-                share_store(cluster, old, new, store)
-            if format_of(old) < format_of(new):
-                upgrade_store(cluster, old, new, store)
-            elif not (sources_of(old) / 'core/api/subscriptions.hpp').exists():
-                add_subscription(cluster, old, new, store)
-        refuse_keys(cluster, old, new)
-        crash_beside_old_node(cluster, old, new)
+        if '--durable' in run(old, cluster.endpoints['a'], 'start', '--help').stdout:
+            use_stores(cluster, old, new)
+            crash_beside_old_node(cluster, old, new)  # its plugin needs reminders
         if (sources_of(old) / 'core/protocol/topics/topic_backlog.hpp').exists():
             exchange_publications(cluster, old, new)
         for name in NAMES:
