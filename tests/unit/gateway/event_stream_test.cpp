@@ -58,7 +58,8 @@ TEST_CASE("event streams: a loss on the hook thread is reported once, and withou
   };
   REQUIRE(eventually([&] { return lost() == 3; }));
   opened.complete({});
-  CHECK(stream.next("missed") == "3");
+  // The report follows the conversion of 64 MiB to JSON, which takes half a minute under TSan.
+  CHECK(stream.next("missed", std::chrono::minutes(2)) == "3");
   CHECK(eventually([&] { return lost() > 3; }));  // of the stalled reader
   REQUIRE(port.hub->publish_raw("news", "numbers", encode(std::vector{2})));
   CHECK(total_in(stream.next("")) == 2);  // a second report would come first
