@@ -176,7 +176,8 @@ class Soak {
     if (teller_) teller_->await_answers();
   }
   void await_members(const std::string& asked, std::size_t count) {
-    REQUIRE(eventually([&] { return cluster_.query(asked, {"nodes"}).size() == count; }, 60s));
+    REQUIRE_MESSAGE(eventually([&] { return cluster_.query(asked, {"nodes"}).size() == count; }, 60s),
+                    cluster_.log(asked));
   }
 
   /// In balances and on its way, while transfers go on.

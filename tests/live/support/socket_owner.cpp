@@ -1,30 +1,46 @@
 #include "tests/live/support/socket_owner.hpp"
 
-#include <arpa/inet.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <sys/socket.h>
 
-#include <cstdio>
+#include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <string>
+#include <system_error>
+
+#include "tests/live/support/process.hpp"
 
 namespace live {
 
+/// Asks for that one socket. Reading /proc/net/tcp takes 10 ms, so a relay would stall all its connections
+/// while nodes keep reconnecting to a dead one.
 std::uint64_t socket_inode(const sockaddr_in& local, const sockaddr_in& remote) {
-  std::ifstream table("/proc/net/tcp");
-  std::string line;
-  while (std::getline(table, line)) {
-    in_addr_t from = 0;
-    in_addr_t to = 0;
-    unsigned from_port = 0;
-    unsigned to_port = 0;
-    unsigned long inode = 0;
-    const auto fields = std::sscanf(line.c_str(), " %*d: %8X:%4X %8X:%4X %*X %*X:%*X %*X:%*X %*X %*u %*u %lu",
-                                    &from, &from_port, &to, &to_port, &inode);
-    if (fields == 5 && from == local.sin_addr.s_addr && from_port == ntohs(local.sin_port) &&
-        to == remote.sin_addr.s_addr && to_port == ntohs(remote.sin_port))
-      return inode;
-  }
-  return 0;
+  struct {
+    nlmsghdr header;
+    inet_diag_req_v2 body;
+  } request{};
+  request.header.nlmsg_len = sizeof request;
+  request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.header.nlmsg_flags = NLM_F_REQUEST;
+  request.body.sdiag_family = AF_INET;
+  request.body.sdiag_protocol = IPPROTO_TCP;
+  request.body.id = {.idiag_sport = local.sin_port,
+                     .idiag_dport = remote.sin_port,
+                     .idiag_src = {local.sin_addr.s_addr},
+                     .idiag_dst = {remote.sin_addr.s_addr},
+                     .idiag_if = 0,
+                     .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}};
+  struct {
+    nlmsghdr header;
+    inet_diag_msg body;
+  } answer{};
+  const Fd kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+  if (::send(kernel.get(), &request, sizeof request, 0) < 0 ||
+      ::recv(kernel.get(), &answer, sizeof answer, 0) < 0)
+    throw std::system_error(errno, std::generic_category(), "sock_diag");
+  return answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer.body.idiag_inode : 0;
 }
 
 bool holds_socket(pid_t process, std::uint64_t inode) {

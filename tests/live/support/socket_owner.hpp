@@ -1,4 +1,4 @@
-// Which process holds the other end of a TCP connection of this machine. Linux tells by /proc.
+// Which process holds the other end of a TCP connection of this machine.
 #pragma once
 
 #include <netinet/in.h>
