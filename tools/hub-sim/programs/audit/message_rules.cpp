@@ -1,4 +1,5 @@
 // The rules of docs/concepts/guarantees.md for calls, casts, sent messages, reminders and publications.
+#include "core/api/sending.hpp"
 #include "tools/hub-sim/programs/audit/evidence.hpp"
 
 namespace processhub::programs {
@@ -199,7 +200,8 @@ void stored_messages_arrive(const Evidence& e, int worker) {
       missing.emplace(one->message, one);
   auto unclaimed = e.remainders[worker].dead_letters;
   const auto claim = [&](const Action& message, const std::string& tag) {
-    const auto dead = std::ranges::find_if(unclaimed, [&](const auto& one) { return one.starts_with(tag); });
+    const auto dead = std::ranges::find_if(
+        unclaimed, [&](const auto& one) { return tag.empty() || tag_without_trace(one) == tag; });
     require(dead != unclaimed.end(), "stored_message_arrives", message,
             " is neither applied nor a dead letter");
     unclaimed.erase(dead);
