@@ -88,9 +88,8 @@ void FigureHistory::add_loss(std::size_t figure, std::vector<FigureFinding>& out
 /// warm-up.
 const FigureHistory::Sample* FigureHistory::start_of_growth(std::size_t figure) const {
   const auto& last = samples_.back();
-  const auto sample_before = [&all = samples_, &last](Duration age) {
-    return std::find_if(all.rbegin(), all.rend(),
-                        [&](const Sample& one) { return last.time - one.time >= age; });
+  const auto sample_before = [newest = samples_.rbegin(), end = samples_.rend(), &last](Duration age) {
+    return std::find_if(newest, end, [&](const Sample& one) { return last.time - one.time >= age; });
   };
   const auto first = sample_before(kGrowsFor);
   if (first == samples_.rend()) return nullptr;
