@@ -87,20 +87,16 @@ Json live_state(WorkerCell& cell, const Masks& masks) {
 }
 
 void answer_from_store(const AdminAsked& r, const std::string& id) {
-  if (lacks_store(r.hub.store(), r.answer)) return;
   const auto* type = r.hub.worker_class_of(id);
-  const auto show = [id, type, masks = r.hub.masked(), answer = r.answer](const auto& read) {
-    const bool found = !read.rows.empty() && read.rows.front().id == id && read.rows.front().record;
-    const auto record = found ? decode_record(*read.rows.front().record) : std::nullopt;
+  read_row(r, id, [id, type, masks = r.hub.masked(), answer = r.answer](const store::Row* row) {
+    const auto record = row != nullptr && row->record ? decode_record(*row->record) : std::nullopt;
     if (!record || record->ended)
       return answer(error_reply({ErrorCode::no_such_child, "the store has no state of '" + id + "'"}));
     auto out = state_json(record->state, type, masks);
     out["state_from"] = "store";
     out["reminders"] = reminders_json(record->reminders);
     answer({0, bytes_of(out)});
-  };
-  if (r.is_entity(id)) return r.hub.store()->ask(store::ListEntities{id, {}, 1, true}, show);
-  r.hub.store()->ask(store::Read{id, 1}, show);
+  });
 }
 
 Json durable_subscriptions_json(const protocol::TopicReport& topics) {

@@ -37,21 +37,27 @@ bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
   return true;
 }
 
+void read_row(const AdminAsked& r, const std::string& id, std::function<void(const store::Row*)> then) {
+  if (lacks_store(r.hub.store(), r.answer)) return;
+  // Both requests return the first row at or after the id, which may be another child's.
+  const auto pick = [id, then = std::move(then)](const auto& read) {
+    then(!read.rows.empty() && read.rows.front().id == id ? &read.rows.front() : nullptr);
+  };
+  if (r.is_entity(id)) return r.hub.store()->ask(store::ListEntities{id, {}, 1, true}, pick);
+  r.hub.store()->ask(store::Read{id, 1}, pick);
+}
+
 void stored::describe_record(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
-  if (lacks_store(r.hub.store(), r.answer)) return;
-  const auto show = [answer = r.answer, id](const auto& read) {
-    if (read.rows.empty() || read.rows.front().id != id)
+  read_row(r, id, [answer = r.answer, id](const store::Row* row) {
+    if (row == nullptr)
       return answer(error_reply({ErrorCode::no_such_child, "the store has no child '" + id + "'"}));
-    const auto& row = read.rows.front();
-    answer({0, bytes_of(Json{{"revision", row.revision},
-                             {"saved_us", row.saved},
-                             {"bytes", row.record ? row.record->size() : 0},
-                             {"generation", row.generation.str()}})});
-  };
-  if (r.is_entity(id)) return r.hub.store()->ask(store::ListEntities{id, {}, 1, true}, show);
-  r.hub.store()->ask(store::Read{id, 1}, show);
+    answer({0, bytes_of(Json{{"revision", row->revision},
+                             {"saved_us", row->saved},
+                             {"bytes", row->record ? row->record->size() : 0},
+                             {"generation", row->generation.str()}})});
+  });
 }
 
 Json first_mistake(const AdminHub& hub, const Json& records, bool lenient) {

@@ -145,6 +145,8 @@ using AnswerAdmin = std::function<void(AdminResult)>;
 
 /// True: it has answered with an error.
 bool lacks_store(const store::Store* store, const AnswerAdmin& answer);
+/// Passes the stored row of a child or an entity, or null. Without a store it answers with an error instead.
+void read_row(const AdminAsked& r, const std::string& id, std::function<void(const store::Row*)> then);
 /// Of the living children behind an id; empty: from the first on.
 void read_records(const AdminHub& hub, const std::string& after, std::uint32_t most,
                   const AnswerAdmin& answer);
