@@ -5,11 +5,11 @@
 #include <map>
 #include <set>
 
+#include "tools/zmq-monitor/doctor/findings.hpp"
+
 namespace processhub::monitor {
 
 namespace {
-
-bool gone(const NodeLook& node) { return node.state == "down" || node.state == "left"; }
 
 /// How a node sees another one; empty: it does not know it.
 std::string seen_state(const NodeLook& by, const std::string& name) {
@@ -163,7 +163,7 @@ Json membership_view(const ClusterLook& look) {
   Json rows = Json::array();
   Json differences = Json::array();
   for (const auto& node : look.nodes) {
-    if (gone(node)) continue;
+    if (is_gone(node)) continue;
     Json sees = Json::object();
     for (const auto& name : known) {
       if (node.answered()) sees[name] = name == node.name ? "self" : seen_state(node, name);
@@ -173,7 +173,7 @@ Json membership_view(const ClusterLook& look) {
   }
   for (const auto& a : look.nodes) {
     for (const auto& b : look.nodes) {
-      if (&a == &b || gone(a) || gone(b) || !a.answered() || !b.answered()) continue;
+      if (&a == &b || is_gone(a) || is_gone(b) || !a.answered() || !b.answered()) continue;
       const auto ab = seen_state(a, b.name);
       if (reaches(ab)) continue;
       const bool one_way = reaches(seen_state(b, a.name));
@@ -281,7 +281,7 @@ bool is_about(const Json& event, const std::string& subject) {
 Json timeline_view(const std::string& subject, const std::vector<std::pair<std::string, Json>>& journals) {
   Json out = Json::array();
   for (const auto& [node, journal] : journals) {
-    for (auto event : journal.value("events", Json::array())) {
+    for (auto event : events_of(journal)) {
       event["node"] = node;
       if (is_about(event, subject)) out.push_back(std::move(event));
     }
