@@ -23,5 +23,10 @@ grep -q 'libpq as a shared library' "$box/out" || fail "the static libpq is not 
 grep -q 'SQLite 3.38 or later, not 3.37.2' "$box/out" || fail "the old SQLite is not named"
 
 rm "$box"/lib/*
+library libpq 15.0 pq && touch "$box/lib/libpq.so"
+! configure || fail "a library without its header is accepted"
+grep -q 'libpq-dev' "$box/out" || fail "the package with the header is not named"
+
+rm "$box"/lib/*
 configure || fail "the cure is not noticed"
 ! grep -rq "$box/lib" "$box/build/build.ninja" || fail "the build still uses a removed library"
