@@ -34,6 +34,17 @@ bool may_lack_seeds(const Evidence& e, const Action& request) {
          std::ssize(e.actions("leave")) >= e.recorder.program.root.part("cluster").number("nodes");
 }
 
+/// Limits: "idle durable entities become dormant early. If none does within 500 ms", calls "that would
+/// activate an entity end with `overloaded`". None is idle while its save waits, and a slow store takes that
+/// long to find the rejected saves of a batch.
+bool finds_no_idle_entity(const Evidence& e, const Action& request) {
+  const auto holds_up_store = [&](const Action& spoil) {
+    return spoil.issued < request.ended && request.issued < spoil.issued + e.with_slack(1s);
+  };
+  return request.error->message.find("max_active_entities") != std::string::npos &&
+         e.recorder.program.root.part("cluster").has("store_delay_max") && e.any("spoil", holds_up_store);
+}
+
 /// Planned move: without a fault, messages wait and are delivered. Error codes: each has its cause.
 void fails_for_a_cause(const Evidence& e, const Action& request) {
   if (!request.error || request.error->answered || request.step->has("timeout")) return;
@@ -48,6 +59,7 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
   };
   if (e.any("call call_all", waits_for_failed)) return;
   if (code == timeout && request.step->has("retry") && e.may_be_failed(request.worker)) return;
+  if (code == overloaded && finds_no_idle_entity(e, request)) return;
   require(code != timeout && code != overloaded && code != system, "fails_for_a_cause", request,
           " ends with ", request.error->message);
   if (!request.step->is("call") || !e.is_steady(request.worker, request.issued) ||
