@@ -41,7 +41,8 @@ class HandoverEvents {
  public:
   virtual ~HandoverEvents() = default;
   virtual void on_handover_step(Child& child) = 0;  ///< it is to be judged again
-  virtual void on_preparing(const Uid& uid) = 0;    ///< a worker is about to be built for a child that comes
+  /// A worker is about to be built for a child that comes from that node.
+  virtual void on_preparing(const Uid& uid, NodeId from) = 0;
   virtual void forward_held(const LocalChild& child, NodeId to) = 0;
   virtual void on_stays(const Uid& uid) = 0;         ///< the move came to nothing
   virtual bool may_stay(const Uid& uid) const = 0;   ///< false: others run it, and it ends instead

@@ -126,7 +126,7 @@ bool Handover::prepare(const Child& child, std::uint64_t epoch, Role role) {
   auto state = with_state ? std::shared_ptr<const Bytes>(in->state) : nullptr;
   auto* local = supervisor_.find(child.uid);
   if (local == nullptr) {
-    events_.on_preparing(child.uid);
+    events_.on_preparing(child.uid, in->from);
     supervisor_.prepare(child, epoch, role, std::move(state), !in->unread.empty());
     return true;
   }

@@ -79,7 +79,7 @@ class ChildWiring final : public ChildEvents {
   void on_stopped_in_quarantine(Child& child) override;
   // -- HandoverEvents
   void on_handover_step(Child& child) override { hub_.placement.enqueue(child); }
-  void on_preparing(const Uid& uid) override { hub_.topics.workers().on_preparing(uid); }
+  void on_preparing(const Uid& uid, NodeId from) override { hub_.topics.workers().on_preparing(uid, from); }
   void forward_held(const LocalChild& child, NodeId to) override {
     hub_.topics.workers().hand_over(child, to);
     hub_.calls.forward(child.spec->spec.id, to);

@@ -59,7 +59,7 @@ class WorkerCursors {
   /// The child now belongs on that node, which may be this one.
   void redirect(const Uid& uid, NodeId node);
   /// The child comes with a state, and its cursor will follow.
-  void on_preparing(const Uid& uid);
+  void on_preparing(const Uid& uid, NodeId from);
   void on(NodeId from, TopicPlace&& message);
   bool has_places_to_tell() const { return !leaving_.empty() || !have_left_.empty(); }
   /// Their parts wait for the link, or the children have moved on before their places came here.

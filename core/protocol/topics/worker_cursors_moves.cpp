@@ -105,9 +105,14 @@ void WorkerCursors::purge() {
 // -- at the new node
 
 /// A cursor that an earlier instance has left here does not fit that state, which may have had its
-/// publications.
-void WorkerCursors::on_preparing(const Uid& uid) {
-  if (keeps_place_of(uid)) erase(*find(uid));
+/// publications. Only the state's node knows: if it still waits for a place, it adopts this one and passes it
+/// back.
+void WorkerCursors::on_preparing(const Uid& uid, NodeId from) {
+  if (!keeps_place_of(uid)) return;
+  auto& subscription = *find(uid);
+  subscription.to = from;
+  if (!subscription.awaits_place()) tell_place(subscription);
+  erase(subscription);
 }
 
 /// Should no place come, it goes on with what has come here from now on.
