@@ -92,12 +92,6 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
 
 bool is_not_handled(const Action& call) { return call.error && delivered(*call.error) == Delivered::no; }
 
-bool was_not_activated(const Error& error) {
-  const auto names = [&](std::string_view limit) { return error.message.find(limit) != std::string::npos; };
-  return error.code == ErrorCode::start_failed ||
-         (error.code == ErrorCode::overloaded && (names("max_active_") || names("activation_rate")));
-}
-
 /// Error codes: a call that is reported as not handled has no effect. Only a repeat of its key can have one.
 void refusal_is_true(const Evidence& e, const Action& call) {
   const auto may_be_handled = [&](const Action& one) {
@@ -105,9 +99,10 @@ void refusal_is_true(const Evidence& e, const Action& call) {
   };
   if (e.any("call", may_be_handled)) return;
   // An error "is `unknown` if an earlier attempt may have been handled". The simulator's late copy is such an
-  // attempt, but no caller knows of it, and a failed or refused activation leaves no record that would refuse
-  // it.
-  if (was_not_activated(*call.error) && e.recorder.program.root.part("faults").has("late_copy")) return;
+  // attempt, but no caller knows of it, and these refusals leave no record that would refuse it.
+  const bool leaves_no_record =
+      call.error->code == ErrorCode::start_failed || call.error->code == ErrorCode::overloaded;
+  if (leaves_no_record && e.recorder.program.root.part("faults").has("late_copy")) return;
   for (const auto* run : e.runs_of(call))
     require(run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes,
             "refusal_is_true", call, " was handled, but ends with ", call.error->message);
