@@ -21,9 +21,11 @@ effect::StartWorker::Cause cause_of_activation(const CallRequest& request, Durat
   return {request.message, request.token != 0 ? request.number : nullptr, request.call_key(), patience};
 }
 
+/// A call that an ended activation has left unsaved waits like a cast. Its refusal would be `unknown`, so it
+/// would be retried, behind later casts of its sender.
 ActivationLimits::Cause cause_for_limits(const CallRequest& request) {
   using enum ActivationLimits::Cause;
-  if (request.token != 0) return call;
+  if (request.token != 0) return request.number && request.number->begun ? cast : call;
   if (request.kind() != MessageKind::doorbell) return cast;
   return mutated(Mutation::inbox_waits_for_no_room) ? call : doorbell;
 }
