@@ -204,6 +204,7 @@ struct Activity {
   std::shared_ptr<const Bytes> first_state{};  ///< what it is started with, until its turn loads it
   bool large_batch = false;                    ///< its turn took half a mailbox or more
   bool saving = false;                         ///< in save_state, to be frozen
+  bool is_stopped_twice = false;               ///< a stop has followed its restart
   /// Set before the worker is stopping; its turn reads it.
   std::atomic<protocol::effect::Teardown> teardown{};
   std::atomic<bool> exclusive{false};       ///< an exclusive handler has not answered yet; its turns read it
@@ -226,7 +227,7 @@ struct Activity {
   bool is_over() {
     return turn.has_answered_all() && turn.waiting.have_all_answered() && inbox.empty() &&
            inspectors.empty() && !is_exclusive() && !first_state && !urgent_stop && !turn.ending &&
-           stop_deadline == SteadyTime{} &&
+           stop_deadline == SteadyTime{} && !is_stopped_twice &&
            teardown.load(std::memory_order_relaxed) == protocol::effect::Teardown::full;
   }
 };

@@ -318,6 +318,20 @@ void arm_stop_deadline(WorkerCell& cell) {
   executor.arm({deadline, cell.serial(), kStopCheck});
 }
 
+namespace {
+
+/// Its next activation would have to wait for the store, too, and would not send what this one owes. Shard
+/// lock.
+bool outwaits_store(WorkerCell& cell) {
+  if (cell.stopping)
+    return cell.stop_reason == StopReason::restart && !cell.activity()->is_stopped_twice &&
+           cell.durable()->owes_output();
+  const bool has_crashed = cell.ending() != nullptr && cell.ending()->exit == protocol::WorkerExit::crashed;
+  return has_crashed || cell.durable()->owes_output();
+}
+
+}  // namespace
+
 void check_stop_deadline(const CellPtr& cell) {
   constexpr std::chrono::milliseconds kCheckAgain{10};
   auto& engine = cell->engine();
@@ -328,9 +342,7 @@ void check_stop_deadline(const CellPtr& cell) {
   auto* const durable = cell->durable();
   const bool idle = cell->state == CellState::idle;
   if (durable != nullptr && (idle || (cell->state == CellState::queued && durable->closed()))) {
-    // It waits for the store. After a crash it goes on waiting, because its next activation would, too.
-    if (!cell->stopping && cell->ending() != nullptr &&
-        cell->ending()->exit == protocol::WorkerExit::crashed) {
+    if (outwaits_store(*cell)) {
       shard.unlock();
       return arm_stop_deadline(*cell);
     }

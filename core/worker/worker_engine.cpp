@@ -95,8 +95,12 @@ void WorkerEngine::on_store_answered(std::uint64_t serial) {
 void WorkerEngine::stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown) {
   auto shard = table_.lock(serial);
   const auto* found = shard->find(serial);
-  if (found == nullptr || (*found)->stopping) return;
+  if (found == nullptr) return;
   CellPtr cell = *found;
+  if (cell->stopping) {
+    cell->activity_from(shard->activities).is_stopped_twice = true;
+    return;
+  }
   if (teardown != protocol::effect::Teardown::full)
     cell->activity_from(shard->activities).teardown = teardown;
   cell->stop_for(reason);

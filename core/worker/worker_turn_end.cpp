@@ -67,6 +67,11 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableTurn& durable, bool s
     const auto& why = cell_->ending()->why;
     durable.on_crash(culprit, why, {ErrorCode::worker_crashed, cell_->describe() + kCrashedBecause + why});
   }
+  durable.note_owed_output();
+  if (durable.given_up() && durable.owes_output())
+    engine_.warn(cell_->describe() +
+                 " ends before the store has confirmed its save; the casts "
+                 "and publications that waited for it are dropped");
   if (outcome == TurnOutcome::save_and_end ? durable.safe() || durable.given_up() : !durable.awaits_store())
     return std::nullopt;
   if (!durable.closed()) durable.close();

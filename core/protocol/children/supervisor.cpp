@@ -127,6 +127,10 @@ void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardo
   auto* child = find(uid);
   if (child == nullptr) return;
   const bool ends = std::exchange(child->renewed, false);  // by a restart, and now for good
+  // A restart waits for the store without a limit, and this stop must not.
+  if (child->state == LocalState::stopping && child->stop_reason == StopReason::restart &&
+      reason != StopReason::restart && child->durable())
+    ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
   if (child->state == LocalState::stopping && !ends) return;
   child->stop_reason = reason;
   if (child->state == LocalState::backoff || child->state == LocalState::failed) {

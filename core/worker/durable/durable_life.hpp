@@ -143,6 +143,10 @@ class DurableLife {
   void end_child();
   /// This activation has, or the one whose record it has found.
   bool has_ended_child() const { return ended_child_; }
+  /// After each turn of an activation that is ending.
+  void note_owed_output() { owes_output_.store(saves.is_under_way() && output.awaits_save_with_action()); }
+  /// Messages wait for a save that may come through even if this activation gives up. Any thread.
+  bool owes_output() const { return owes_output_.load(); }
   /// The store takes too long: it ends as if it had crashed. Any thread.
   void give_up() { given_up_.store(true); }
   bool given_up() const { return given_up_.load(); }
@@ -203,6 +207,7 @@ class DurableLife {
   const std::uint64_t name_;  ///< of this activation, in this program
   const Limits& limits_;
   std::atomic<bool> given_up_{false};
+  std::atomic<bool> owes_output_{false};
   const StartReason start_reason_;
   DurablePhase phase_ = DurablePhase::claiming;
   bool ended_child_ = false;

@@ -43,6 +43,27 @@ struct InspectedNode : ClusterObserver, ProbeCluster {
   std::shared_ptr<const protocol::Report> report{};
 };
 
+/// The durable child "x" has cast to "witness", and the store is away before it has that save.
+struct HeldCast : ClusterObserver, ProbeCluster {
+  HeldCast() : ProbeCluster({.nodes = {"a"}}) {
+    cluster.observe(*this);
+    start({.id = "witness"});
+    start({.id = "x", .durable = true});
+    cluster.store()->away = true;
+    call("a", "x", Run{script([](Probe& probe) -> Script {
+           probe.text = "changed";
+           probe.ctx().cast("witness", Append{"held"});
+           co_return Result<void>();
+         })});
+    cluster.run_for(100ms);
+  }
+  void on_effect(const SimNode& /*node*/, const protocol::Effect& effect) override {
+    const auto* line = get_if<protocol::effect::Log>(&effect);
+    if (line != nullptr && line->text.ends_with("waited for it are dropped")) ++warnings;
+  }
+  int warnings = 0;
+};
+
 }  // namespace
 
 TEST_CASE("promises: a temporary child on a silent node is removed after purge_interval") {
@@ -176,6 +197,31 @@ TEST_CASE("promises: casts, broadcasts and publications are saved after a store 
   lab.cluster.run_for(10s);
   lab.cluster.crash(holder);  // so that the answer comes from the store
   CHECK(lab.read(sender, "x") == "cbp");
+}
+
+TEST_CASE("promises: a restart waits for a save that holds back a cast") {
+  HeldCast lab;
+  lab.cluster.restart_child("a", "x");
+  lab.cluster.run_for(3 * HubConfig().shutdown_timeout);
+  CHECK(lab.count("x destroyed") == 0);
+  lab.cluster.store()->away = false;
+  CHECK(lab.read("a", "x") == "changed");
+  CHECK(lab.read("a", "witness") == "held");
+  CHECK(lab.count("x start") == 2);
+  CHECK(lab.warnings == 0);
+}
+
+TEST_CASE("promises: the end of a node gives up a save that holds back a cast, and logs a warning") {
+  for (const bool is_restarting : {false, true}) {
+    CAPTURE(is_restarting);
+    HeldCast lab;
+    if (is_restarting) lab.cluster.restart_child("a", "x");
+    lab.cluster.run_for(100ms);
+    lab.cluster.leave("a");
+    CHECK(lab.cluster.run_until([&] { return lab.count("x destroyed") == 1; }, 1min));
+    CHECK(lab.count("witness held") == 0);
+    CHECK(lab.warnings == 1);
+  }
 }
 
 TEST_CASE(
