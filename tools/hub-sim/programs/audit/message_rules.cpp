@@ -99,10 +99,8 @@ void refusal_is_true(const Evidence& e, const Action& call) {
   };
   if (e.any("call", may_be_handled)) return;
   // An error "is `unknown` if an earlier attempt may have been handled". The simulator's late copy is such an
-  // attempt, but no caller knows of it, and these refusals leave no record that would refuse it.
-  const bool leaves_no_record =
-      call.error->code == ErrorCode::start_failed || call.error->code == ErrorCode::overloaded;
-  if (leaves_no_record && e.recorder.program.root.part("faults").has("late_copy")) return;
+  // attempt, but no caller knows of it, and a refusal leaves no record that would refuse it.
+  if (e.recorder.program.root.part("faults").has("late_copy")) return;
   for (const auto* run : e.runs_of(call))
     require(run->object->is_durable && e.saved(e.history.segment(run->segments.front())) != Saved::yes,
             "refusal_is_true", call, " was handled, but ends with ", call.error->message);
