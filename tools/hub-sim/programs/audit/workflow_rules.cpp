@@ -168,9 +168,11 @@ bool may_hold_up_delayed_input(const FlowEvidence& e, Moment until) {
 void starts_once(const FlowEvidence& e, const std::vector<Replay>& incarnations) {
   if (e.workflow > 0 && !e.recorder.workflows[e.workflow]->has("keep")) return;  // a step may have called it
   auto inputs = e.actions("begin");
-  // An input that may come at any later time is used only if no other one fits.
-  std::stable_partition(inputs.begin(), inputs.end(), [&](const Action* begin) {
-    return begin->has_succeeded() && (delay_of(*begin) == 0ms || !may_hold_up_delayed_input(e, kNotYet));
+  // An input that may come later is used only if no other one fits, because a later incarnation may need it.
+  std::ranges::stable_sort(inputs, {}, [&](const Action* begin) {
+    const bool is_unbounded =
+        !begin->has_succeeded() || (delay_of(*begin) > 0ms && may_hold_up_delayed_input(e, kNotYet));
+    return is_unbounded ? kNotYet : begin->ended + delay_of(*begin);
   });
   Moment free_from{};
   for (const auto& one : incarnations) {
