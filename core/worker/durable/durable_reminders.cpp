@@ -43,8 +43,7 @@ void DurableReminders::forget(const std::string& name) {
 
 void DurableReminders::hold(Reminder reminder) {
   if (held_) return;
-  held_ = {reminder.due, reminder.name};
-  book_.set(std::move(reminder));
+  held_ = book_.set(std::move(reminder));
   book_.begin(*held_);
   saves_.change();
 }

@@ -34,9 +34,16 @@ void ReminderBook::load(std::vector<Reminder> stored) {
   }
 }
 
-void ReminderBook::set(Reminder reminder) {
+ReminderBook::Key ReminderBook::set(Reminder reminder) {
+  auto key = key_of(reminder);
+  const bool is_private = reminder.name == private_name(key);
+  if (!is_private) all_.erase(reminder.name);
+  while (find(key) != nullptr) ++key.first;
+  reminder.due = key.first;
+  if (is_private) reminder.name = private_name(key);
   auto name = reminder.name;
-  all_[std::move(name)] = std::move(reminder);
+  all_.emplace(std::move(name), std::move(reminder));
+  return key;
 }
 
 bool ReminderBook::is_running(const Reminder& reminder) const {

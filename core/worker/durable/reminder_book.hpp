@@ -19,13 +19,14 @@ class ReminderBook {
  public:
   /// A handler that fails is tried again after 1, 2, 4, 8 and 16 seconds.
   static constexpr std::uint32_t kMostFailures = 6;
-  /// When a reminder is due, and its name.
+  /// When a reminder is due, and its name. No two reminders in the book have the same key.
   using Key = std::pair<std::uint64_t, std::string>;
 
   /// Handlers that were running when the record was saved will run again.
   void load(std::vector<Reminder> stored);
   const Reminders& all() const { return all_; }
-  void set(Reminder reminder);
+  /// It is due a microsecond later if a predecessor or successor has its key.
+  Key set(Reminder reminder);
   /// False: there is none of this name.
   bool forget(const std::string& name) { return all_.erase(name) != 0; }
 
