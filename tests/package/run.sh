@@ -40,6 +40,15 @@ for program in "$prefix"/bin/*; do
   ldd "$program" | grep -F libprocesshub | grep -qvF "$prefix" && fail "$program uses another libprocesshub"
 done
 
+step "install examples in which a reader has made secret keys"
+mkdir -p "$work/used/examples/compose"
+touch "$work/used/examples/compose"/{node.conf,node.key}
+# A test must not write into the source, so the build's own install script gets another folder of examples.
+sed -E "s|^( *)\"[^\"]*/examples\"$|\1\"$work/used/examples\"|" "$build/cmake_install.cmake" >"$work/used/install.cmake"
+"$cmake" -DCMAKE_INSTALL_PREFIX="$work/used/prefix" -DCMAKE_INSTALL_LOCAL_ONLY=ON -DCOMPONENT=programs \
+  -P "$work/used/install.cmake" >"$work/used/install.txt"
+[[ $(ls "$work/used/prefix/share/doc/processhub/examples/compose") == node.conf ]] || fail "a secret key is installed"
+
 step "find_package(processhub $version)"
 CMAKE_CXX_COMPILER_LAUNCHER=$(command -v ccache || true) "$cmake" -G Ninja -S "$consumer" -B "$work/cmake" -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_CXX_COMPILER="$cxx" \
   -DWANTED_VERSION="$version" >"$work/configure.txt" || { cat "$work/configure.txt"; fail configure; }
