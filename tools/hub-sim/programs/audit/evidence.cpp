@@ -105,6 +105,8 @@ bool Evidence::acts_after(const Action& action, Moment after) const {
   const bool is_definite =
       action.has_succeeded() || (action.error && delivered(*action.error) == Delivered::no);
   if (!is_calm && (!action.step->is("stop") || !is_definite)) return true;
+  // Through a node without a store, "the answer does not wait for the write", which a fault can hold up.
+  if (recorder.lacks_store(action.node) && action.has_succeeded() && has_node_fault()) return true;
   return action.ended + (action.error ? moment : Moment()) > after;
 }
 
