@@ -1,7 +1,7 @@
 ph_library(ph_zmq GLOBS zmq/*.cpp PUBLIC ph_core PRIVATE ph_dep_zmq fmt::fmt Threads::Threads)
 ph_library(ph_sim GLOBS sim/*.cpp PUBLIC ph_core ph_strategies PRIVATE fmt::fmt)
 if(NOT PROCESSHUB_GATEWAY AND NOT PROCESSHUB_TOOLS)
-  list(APPEND ph_omitted_sources "/http/(connection|daemon)[.]cpp$")  # they need libmicrohttpd
+  list(APPEND ph_omitted_sources "/http/(connection|daemon|epoll_loop)[.]cpp$")  # they need libmicrohttpd
 endif()
 ph_library(ph_http_base GLOBS http/*.cpp EXCEPT ${ph_omitted_sources} PUBLIC Threads::Threads PRIVATE ph_dep_microhttpd)
 target_include_directories(ph_http_base PRIVATE "${PROJECT_SOURCE_DIR}/core/include")

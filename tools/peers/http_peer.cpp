@@ -1,4 +1,4 @@
-// The floor of the gateway: libmicrohttpd with the same threads and a handler that answers at once. It prints
+// The floor of the gateway: libmicrohttpd with one epoll thread and a handler that answers at once. It prints
 // its port, and serves until its standard input ends. See gateway_load.sh.
 #include <microhttpd.h>
 #include <netinet/in.h>

@@ -7,6 +7,7 @@
 #include <new>
 
 #include "core/base/text/strings.hpp"
+#include "transport/http/epoll_loop.hpp"
 #include "transport/http/microhttpd.hpp"
 
 namespace processhub::http {
@@ -109,7 +110,12 @@ Form Connection::parse_form(std::string_view body) const {
 }
 
 void Connection::suspend() const { mhd().MHD_suspend_connection(handle_); }
-void Connection::resume() const { mhd().MHD_resume_connection(handle_); }
+
+void Connection::resume() const {
+  auto* const loop = loop_;  // the request may be complete, and this object gone, right after the resume
+  mhd().MHD_resume_connection(handle_);
+  if (loop != nullptr) loop->wake();
+}
 
 Outgoing::Outgoing(MHD_Response* handle) : handle_(handle, mhd().MHD_destroy_response) {
   if (!handle_) throw std::bad_alloc();

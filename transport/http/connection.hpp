@@ -16,6 +16,8 @@ struct MHD_Response;
 
 namespace processhub::http {
 
+class EpollLoop;
+
 /// A header, or a parameter of the query.
 struct Field {
   std::string_view name{};
@@ -24,7 +26,8 @@ struct Field {
 
 class Connection {
  public:
-  explicit Connection(MHD_Connection* handle) : handle_(handle) {}
+  /// `loop`: null if a thread of the library serves it.
+  Connection(MHD_Connection* handle, EpollLoop* loop) : handle_(handle), loop_(loop) {}
 
   int socket() const;
   /// The client's address, without the port.
@@ -49,6 +52,7 @@ class Connection {
  private:
   friend class Outgoing;
   MHD_Connection* handle_;
+  EpollLoop* loop_;
 };
 
 class Outgoing {

@@ -3,9 +3,11 @@
 #include <cstdlib>
 #include <cstring>
 #include <exception>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "transport/http/epoll_loop.hpp"
 #include "transport/http/microhttpd.hpp"
 
 namespace processhub::http {
@@ -23,12 +25,16 @@ struct Progress {
   std::size_t body_size = 0;  ///< with what was too much to keep
 };
 
+/// With epoll, libmicrohttpd 0.9.75 spins for as long as a TLS handshake waits for its client.
+bool uses_epoll(Daemon::Threads threads, bool has_tls) {
+  return threads == Daemon::Threads::event_loop && !has_tls;
+}
+
 unsigned flags_for(Daemon::Threads threads, bool has_tls) {
   const bool is_loop = threads == Daemon::Threads::event_loop;
   unsigned flags = MHD_USE_NO_LISTEN_SOCKET | MHD_USE_ITC;
   flags |= is_loop ? MHD_ALLOW_SUSPEND_RESUME : MHD_USE_THREAD_PER_CONNECTION;
-  // With epoll, libmicrohttpd 0.9.75 spins for as long as a TLS handshake waits for its client.
-  flags |= is_loop && !has_tls ? MHD_USE_EPOLL_INTERNAL_THREAD : MHD_USE_POLL_INTERNAL_THREAD;
+  flags |= uses_epoll(threads, has_tls) ? MHD_USE_EPOLL : MHD_USE_POLL_INTERNAL_THREAD;
   if (has_tls) flags |= MHD_USE_TLS;
   return flags;
 }
@@ -41,15 +47,17 @@ struct Daemon::Callbacks {
 
   static void on_connection(void* daemon, MHD_Connection* handle, void** /*context*/,
                             MHD_ConnectionNotificationCode what) {
-    auto& service = static_cast<Daemon*>(daemon)->service_;
-    if (what == MHD_CONNECTION_NOTIFY_STARTED) return service.on_open(Connection(handle));
-    service.on_close(Connection(handle).socket());
+    auto& self = *static_cast<Daemon*>(daemon);
+    const Connection connection(handle, nullptr);  // it is not resumed from here
+    if (what == MHD_CONNECTION_NOTIFY_STARTED) return self.service_.on_open(connection);
+    self.service_.on_close(connection.socket());
   }
 
   /// Returns the context of the request.
   static void* on_target(void* daemon, const char* target, MHD_Connection* handle) try {
-    auto& service = static_cast<Daemon*>(daemon)->service_;
-    return new Progress{service.create(Connection(handle), target != nullptr ? target : "")};
+    auto& self = *static_cast<Daemon*>(daemon);
+    return new Progress{
+        self.service_.create(Connection(handle, self.loop_.get()), target != nullptr ? target : "")};
   } catch (const std::exception&) {
     return nullptr;
   }
@@ -127,13 +135,23 @@ Daemon::Daemon(Service& service, Threads threads, std::size_t largest_body, Tls 
                                    MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                      //
                                    MHD_OPTION_CONNECTION_LIMIT, limit,                                  //
                                    MHD_OPTION_ARRAY, options.data(), MHD_OPTION_END);
+  try {
+    if (is_running() && uses_epoll(threads, has_tls)) loop_ = std::make_unique<EpollLoop>(handle_);
+  } catch (const std::system_error&) {
+    stop();
+  }
 }
 
+Daemon::~Daemon() { stop(); }
+
 bool Daemon::add(int socket, const zmq_detail::SocketAddress& peer) {
-  return mhd().MHD_add_connection(handle_, socket, peer.data(), peer.size) == MHD_YES;
+  if (!loop_) return mhd().MHD_add_connection(handle_, socket, peer.data(), peer.size) == MHD_YES;
+  loop_->add(socket, peer);
+  return true;
 }
 
 void Daemon::stop() {
+  if (loop_) loop_->stop();
   if (is_running()) mhd().MHD_stop_daemon(std::exchange(handle_, nullptr));
 }
 

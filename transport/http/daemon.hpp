@@ -60,7 +60,7 @@ class Daemon {
 
   /// `mhd().check()` must have succeeded.
   Daemon(Service& service, Threads threads, std::size_t largest_body, Tls tls);
-  ~Daemon() { stop(); }
+  ~Daemon();
   Daemon(const Daemon&) = delete;
   Daemon& operator=(const Daemon&) = delete;
 
@@ -69,7 +69,7 @@ class Daemon {
   /// Owns the socket, also if it fails. Any thread. A Listener accepts the connections, because the library
   /// spins when the process has no descriptors left.
   bool add(int socket, const zmq_detail::SocketAddress& peer);
-  /// Closes all connections. None may be suspended.
+  /// Closes all connections. None may be suspended, and every resume() must have returned.
   void stop();
 
  private:
@@ -79,6 +79,7 @@ class Daemon {
   const std::size_t largest_body_;
   Tls tls_;
   MHD_Daemon* handle_ = nullptr;
+  std::unique_ptr<EpollLoop> loop_;  ///< null: the library has threads of its own
 };
 
 }  // namespace processhub::http

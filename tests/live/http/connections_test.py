@@ -2,6 +2,7 @@
 
 import http.client
 import re
+import signal
 import socket
 import ssl
 import urllib.request
@@ -45,6 +46,25 @@ class ConnectionsTest(OrdersTest):
 
     def trust(self):
         return ssl.create_default_context(cafile=self.folder / 'certificate.pem')
+
+    def test_requests_that_arrive_together_are_answered_whatever_their_number(self):
+        self.start_orders()
+        node = self.processes['a']
+        threads = Path(f'/proc/{node.pid}/task')
+        pool = [self.connect() for _ in range(256)]
+        for connection in pool:
+            self.assertEqual(self.ask(connection, path='nothing').status, 404)
+        for count in 127, 128, 129, 256:  # libmicrohttpd takes events from epoll in batches of 128
+            node.send_signal(signal.SIGSTOP)
+            try:
+                eventually(lambda: all(') T ' in stat.read_text() for stat in threads.glob('*/stat')))
+                for connection in pool[:count]:
+                    connection.request('GET', '/v1/nothing')
+            finally:
+                node.send_signal(signal.SIGCONT)
+            for connection in pool[:count]:
+                with connection.getresponse() as response:
+                    self.assertEqual((response.status, bool(response.read())), (404, True), count)
 
     def test_head_and_the_headers_of_browsers(self):
         self.start_orders()
