@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(processhub VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "A message bus on ZeroMQ with supervised workers")
 
 option(PROCESSHUB_WERROR "Treat compiler warnings as errors" OFF)

@@ -31,4 +31,13 @@ set(CPACK_DEBIAN_PROGRAMS_PACKAGE_DEPENDS procps)  # /bin/kill, by which the uni
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_NAME processhub)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PROGRAMS_DEBUGINFO_PACKAGE ON)
+
+# A compiler that is newer than the system brings its own libstdc++, which no package of the system provides.
+execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-file-name=libstdc++.so.6
+  OUTPUT_VARIABLE ph_runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
+file(REAL_PATH "${ph_runtime}" ph_runtime)
+if(PROCESSHUB_TOOLS AND EXISTS "${ph_runtime}" AND NOT ph_runtime MATCHES "^(/usr)?/lib")
+  install(FILES "${ph_runtime}" RENAME libstdc++.so.6 DESTINATION "${CMAKE_INSTALL_LIBDIR}/${ph_reporter_folder}"
+    COMPONENT library EXCLUDE_FROM_ALL)
+endif()
 include(CPack)

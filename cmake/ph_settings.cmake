@@ -1,15 +1,25 @@
 # Language, build types, output folders, warnings and sanitizers. Included once, before any target.
 # A project around this one keeps its settings: what is set here ends with this folder, so nothing goes to the cache.
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 OR
+   CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22)
+  message(FATAL_ERROR "ProcessHub needs GCC 16 or clang 22, but ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. "
+    "On Debian, tools/packaging/install_toolchain.sh installs GCC 16. Then configure a new build folder.")
+endif()
+
+# The public headers stay C++20, in which released programs are written.
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and a scanned source cannot join a build unit
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_CXX_VISIBILITY_PRESET hidden)
 set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+  # The defaults of Debian's toolchain, which other builds of GCC lack. The packages rely on them.
+  add_link_options(LINKER:--build-id,--enable-new-dtags,--as-needed)
   if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "Build type" FORCE)
   endif()
@@ -22,7 +32,6 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 # PH_CHECK is on in every build. NDEBUG turns off only the assertions of dependencies: Abseil's slow down each insertion.
-# -O2 and not -O3: g++ 12 has false -Wrestrict alarms at -O3.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
 if(PROCESSHUB_SANITIZE)
   set(CMAKE_CXX_FLAGS_RELEASE "-Og -g1")
@@ -46,7 +55,8 @@ set(CMAKE_ARCHIVE_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/lib")
 if(PROCESSHUB_INSTALL)
   # One run path serves the build folder and the installed tree, so that installing rewrites no binary.
   file(RELATIVE_PATH ph_bin_to_lib "/${CMAKE_INSTALL_BINDIR}" "/${CMAKE_INSTALL_LIBDIR}")
-  set(CMAKE_INSTALL_RPATH "$ORIGIN;$ORIGIN/${ph_bin_to_lib}")
+  # The last folder is for the libstdc++ of ph_packages.cmake.
+  set(CMAKE_INSTALL_RPATH "$ORIGIN;$ORIGIN/${ph_bin_to_lib};$ORIGIN/${ph_bin_to_lib}/${ph_reporter_folder}")
   set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
   set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
 endif()
@@ -60,6 +70,11 @@ elseif(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   target_compile_options(ph_build_options INTERFACE -Og)
   target_compile_definitions(ph_build_options INTERFACE NDEBUG)
 endif()
+# Debian's Abseil includes <ciso646>, which has a #warning. Unlike other warnings, that one shows in system headers too.
+target_compile_options(ph_build_options INTERFACE -Wno-cpp)
+# A libstdc++ that was built for an old glibc, as conda-forge's is, waits for steady deadlines on the wall clock. A step
+# of that clock would stall every timer. The macro selects pthread_cond_clockwait, which glibc has since 2.30.
+target_compile_definitions(ph_build_options INTERFACE _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
 if(PROCESSHUB_WERROR)
   target_compile_options(ph_build_options INTERFACE -Werror)
 endif()

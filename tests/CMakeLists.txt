@@ -260,7 +260,8 @@ if(NOT PROCESSHUB_SANITIZE STREQUAL "thread" AND NOT CMAKE_CROSSCOMPILING)
   set_source_files_properties(programs/ordinary_code/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   ph_executable(ordinary_code SOURCES ${ordinary_sources} LIBS processhub::processhub doctest::doctest)
   target_compile_definitions(ordinary_code PRIVATE PROCESSHUB_API_LEVEL=5)
-  target_compile_options(ordinary_code PRIVATE ${ph_test_options} -fsanitize=address)
+  # One worker has a handler with the name of a virtual function.
+  target_compile_options(ordinary_code PRIVATE ${ph_test_options} -fsanitize=address -Wno-overloaded-virtual)
   target_link_options(ordinary_code PRIVATE -fsanitize=address)
   add_test(NAME checks/ordinary_code COMMAND ordinary_code)
   set_tests_properties(checks/ordinary_code PROPERTIES LABELS checks TIMEOUT 300

@@ -25,11 +25,16 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git zstd
+          apt-get install -y --no-install-recommends bzip2 ca-certificates git zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # lint and compat need earlier commits
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/packaging/install_toolchain.sh
       - uses: actions/cache@v4
         with:
           path: /var/cache/ccache
@@ -37,7 +42,7 @@ jobs:
           restore-keys: ccache-
       - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
 
-  # The format, the linters and the limits of `costs` belong to the tools of Debian 12.
+  # The format and the limits of `costs` belong to the formatter and the libraries of Debian 12.
   debian-13:
     runs-on: ubuntu-latest
     timeout-minutes: 120
@@ -50,9 +55,14 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git
+          apt-get install -y --no-install-recommends bzip2 ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/packaging/install_toolchain.sh
       - run: tools/dev install
       - run: tools/dev demo
       - run: tools/dev test

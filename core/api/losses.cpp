@@ -14,15 +14,8 @@ std::string_view to_string(LossPlace place) {
 
 namespace {
 
-/// Finds a key without copying the topic. Clang 14 cannot compare a tuple of a string with one of a view.
-struct LossKeyView {
-  using Key = std::tuple<NodeId, bool, std::string>;
-  LossKeyView(NodeId publisher, bool reliable, std::string_view topic) : parts(publisher, reliable, topic) {}
-  friend bool operator<(const LossKeyView& view, const Key& key) { return view.parts < decltype(parts)(key); }
-  friend bool operator<(const Key& key, const LossKeyView& view) { return decltype(parts)(key) < view.parts; }
-
-  std::tuple<NodeId, bool, std::string_view> parts;
-};
+/// Finds a key without copying the topic.
+using LossKeyView = std::tuple<NodeId, bool, std::string_view>;
 
 }  // namespace
 

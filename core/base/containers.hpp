@@ -3,12 +3,16 @@
 // between runs. (Where order does not matter, runtime/ may.)
 #pragma once
 
+// GCC overlooks that Abseil frees nothing for an empty table.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wfree-nonheap-object"
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/container/inlined_vector.h>
 #include <absl/hash/hash.h>
+#pragma GCC diagnostic pop
 
 #include <array>
 #include <cstdint>

@@ -13,7 +13,7 @@ run() {  # run EXPECTED-STATUS ARGS...: only the stand-ins and these plain tools
   local expected=$1 state=0
   shift
   : >"$box/apt"
-  BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
+  BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= CXX= PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
   [[ $state == "$expected" ]] || fail "tools/dev $* ended with $state, not $expected"
 }
 for tool in bash cat grep env readlink dirname nproc mkdir rm touch ln; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
@@ -23,9 +23,20 @@ grep -q demo "$box/out" || fail "help does not name the demo"
 run 2 nonsense
 run 2 fmt --chekc
 
+# An old or missing compiler or CMake is refused with the cure, before anything is installed.
+run 3 demo
+grep -q 'finds none and none.*install_toolchain.sh' "$box/out" || fail "a missing toolchain is not named"
+for versions in '14 4.4.4' '16.2.0 3.31.6' '16 4.3.1'; do
+  stand_in c++ "echo ${versions% *}"
+  stand_in cmake "echo cmake version ${versions#* }"
+  run 3 test
+  grep -qF "finds ${versions/ / and }." "$box/out" || fail "the versions $versions are not named"
+done
+version='[[ $1 != --version ]] || { echo cmake version 4.4.4; exit; }'
+
 # Everything is installed: apt must not be called.
 stand_in dpkg-query 'shift 3; for p in "$@"; do echo "installed $p"; done'
-stand_in cmake 'echo "cmake $*"'
+stand_in cmake "$version"'; echo "cmake $*"'
 stand_in ctest 'echo "ctest $*"; echo "  Test #1: ${SELECTED:-checks/structure}"'
 stand_in python3 "exec $(python3 -c 'import sys; print(sys.executable)') \"\$@\""
 stand_in id 'echo 0'
@@ -64,7 +75,7 @@ mv "$box/dpkg-query" "$box/bin"
 
 # The linters look at what is new since a commit, which only a run that has passed may move.
 for tool in git sed awk sort; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
-for tool in cmake python3; do stand_in $tool '[[ $1 == --preset ]] || cat'; done
+for tool in cmake python3; do stand_in $tool "$version"'; [[ $1 == --preset ]] || cat'; done
 stand_in flake8 'grep -Hn bad "${@: -1}" || true'
 tree=$box/tree base=$box/tree/.ci/lint-since
 mkdir -p "$tree"/{tools,tests,.ci} && cp "$dev" "$tree/tools/dev" && git init -q "$tree"

@@ -109,8 +109,8 @@ def first_diagnostic(output):
 def main(work):
     # Newer compilers warn by themselves of some of these mistakes.
     plain = [sys.argv[1], "-std=c++20", "-Wall", "-Wextra", "-Wno-overloaded-virtual", "-Wno-dangling",
-             "-Wno-dangling-reference", "-Wno-unknown-warning-option", "-DMSGPACK_NO_BOOST",
-             f"-I{sys.argv[2]}"]
+             "-Wno-dangling-reference", "-Wno-unused-but-set-parameter", "-Wno-unknown-warning-option",
+             "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}"]
     includes = ["-include", HEADERS[0], "-include", HEADERS[1]]
     said = diagnostics([*plain, *includes], [text for text, _ in SNIPPETS])
     failures = [f"without the level:\n{said}"] if said else []

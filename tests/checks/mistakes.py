@@ -2,6 +2,7 @@
 
 A mistake is a macro that mistakes.cpp takes. Few errors and lines may follow the first.
 """
+import re
 import subprocess
 import sys
 import tempfile
@@ -44,12 +45,14 @@ MISTAKES = {
     "FACTORY_RETURNS_A_VALUE": "a factory takes nothing or const Args&, returns std::unique_ptr<W>",
 }
 MOST_ERRORS = 3
-MOST_LINES = 50
+MOST_LINES = 30
 
 
 def compile_with(compiler, *flags):
+    """The diagnostics, without the source lines that g++ quotes for each step of an instantiation."""
     command = [*compiler, "-fsyntax-only", *flags, Path(__file__).with_suffix(".cpp")]
-    return subprocess.run(command, capture_output=True, text=True).stderr.splitlines()
+    said = subprocess.run(command, capture_output=True, text=True).stderr.splitlines()
+    return [line for line in said if not re.match(r" *\d* \|", line)]
 
 
 def main(work):

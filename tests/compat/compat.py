@@ -29,7 +29,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'tools' / 'python'))
 import processhub  # noqa: E402
-from mixed_cluster import NAMES, Cluster, ask, check, run, sources_of  # noqa: E402
+from mixed_cluster import NAMES, Cluster, ask, check, compiler_of, run, sources_of  # noqa: E402
 from mixed_topics import add_subscription, exchange_publications, subscribe_at_old_nodes  # noqa: E402
 
 CHILDREN = 30
@@ -225,7 +225,8 @@ with processhub.Client(['{endpoint}']) as client:
 def crash_beside_old_node(cluster, old, new):
     """The old node, c, cannot take the report, but shares the child's failure. It would die of the child."""
     faulty = cluster.folder / 'libfaulty.so'
-    subprocess.run(['g++', '-std=c++20', '-shared', '-fPIC', sources_of(new) / 'tests/plugins/faulty.cpp',
+    subprocess.run([compiler_of(old), '-std=c++20', '-shared', '-fPIC',
+                    sources_of(new) / 'tests/plugins/faulty.cpp',
                     '-o', faulty, f'-I{sources_of(old)}/core/include', f'-I{sources_of(new)}',
                     '-DMSGPACK_NO_BOOST', f'-L{old}', '-lprocesshub'], check=True)
     cluster.start('c', old, '--plugin', faulty)

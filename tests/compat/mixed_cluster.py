@@ -1,6 +1,7 @@
 """Nodes of any version on loopback, for compat.py."""
 
 import json
+import re
 import signal
 import socket
 import subprocess
@@ -71,6 +72,12 @@ def run(programs, endpoint, *words):
 def ask(programs, endpoint, words):
     told = run(programs, endpoint, '--json', *words)
     return json.loads(told.stdout) if told.returncode == 0 else None
+
+
+def compiler_of(programs):
+    """A plugin needs the compiler of its hubd."""
+    cache = (programs / 'CMakeCache.txt').read_text(encoding='utf-8')
+    return re.search(r'^CMAKE_CXX_COMPILER:\w+=(.*)', cache, re.MULTILINE)[1]
 
 
 def sources_of(programs):

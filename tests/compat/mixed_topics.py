@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 import processhub
-from mixed_cluster import ask, check, run, sources_of
+from mixed_cluster import ask, check, compiler_of, run, sources_of
 
 
 def subscribe_at_old_nodes(cluster, old, new):
@@ -41,7 +41,8 @@ def listen(cluster, name, programs):
 def exchange_publications(cluster, old, new):
     """Each version publishes for a node of the other, which joins after the first publications."""
     plugins = {old: cluster.folder / 'liblisteners.so', new: new / 'liblisteners.so'}
-    subprocess.run(['g++', '-std=c++20', '-shared', '-fPIC', sources_of(new) / 'tests/plugins/listeners.cpp',
+    subprocess.run([compiler_of(old), '-std=c++20', '-shared', '-fPIC',
+                    sources_of(new) / 'tests/plugins/listeners.cpp',
                     '-o', plugins[old], f'-I{sources_of(old)}/core/include', '-DWITHOUT_REPORTS',
                     '-DMSGPACK_NO_BOOST', f'-L{old}', '-lprocesshub'], check=True)
     first = cluster.endpoints['a']

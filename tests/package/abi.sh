@@ -8,9 +8,9 @@ released=$(dirname "${BASH_SOURCE[0]}")/libprocesshub.abi now=$build/package/lib
 command -v abidiff >/dev/null || { echo "skipped: no abidiff"; exit 77; }
 
 objcopy --strip-debug "$build/libprocesshub.so" "$now.so"
-# Inline functions come and go with the optimiser, those of others with their versions.
+# Inline functions and variables come and go with the optimiser, those of others with their versions.
 abidw --no-corpus-path "$now.so" |
-  awk '/<dependency / || /<elf-symbol / && (!/processhub/ || /weak-binding/) { next } { print }' >"$now"
+  awk '/<dependency / || /<elf-symbol / && (!/processhub/ || /(weak|unique)-binding/) { next } { print }' >"$now"
 [[ -z ${PH_REWRITE:-} ]] || cp "$now" "$released"
 
 soname() { sed -nE "s/^<abi-corpus .* soname='([^']*)'.*/\\1/p" "$1"; }

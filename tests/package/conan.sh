@@ -11,15 +11,14 @@ cd "$work" # Conan adds a CMakeUserPresets.json to a current folder that has a C
 "$conan" profile detect
 version=$("$conan" inspect "$here/../../tools/packaging" | sed -n 's/^version: //p')
 {
-  printf 'include(default)\n[settings]\ncompiler.cppstd=20\n[conf]\ntools.cmake.cmaketoolchain:generator=Ninja\n[platform_requires]\n'
+  printf 'include(default)\n[settings]\ncompiler.cppstd=23\n[conf]\ntools.cmake.cmaketoolchain:generator=Ninja\n[platform_requires]\n'
   grep -oP "'\K[\w-]+/\[>=[\d.]+" "$here/../../tools/packaging/conanfile.py" | sed 's/\[>=//'
 } >"$work/system"
 "$conan" create "$here/../../tools/packaging" --no-remote --profile "$work/system"
 
 "$conan" install --requires "processhub/$version" --no-remote --profile "$work/system" -g CMakeToolchain -g CMakeDeps -of "$work/generated"
-# g++ 12 has false warnings at -O3.
 cmake -G Ninja -S "$here/consumer" -B "$work/consumer" --toolchain "$work/generated/conan_toolchain.cmake" \
-  -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE=-O2 -DWANTED_VERSION="$version"
+  -DCMAKE_BUILD_TYPE=Release -DWANTED_VERSION="$version"
 cmake --build "$work/consumer"
 grep -q "^processhub_DIR:PATH=$CONAN_HOME/" "$work/consumer/CMakeCache.txt"
 [[ $("$work/consumer/consumer") == "processhub runs outside its tree" ]]

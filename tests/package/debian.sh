@@ -28,6 +28,9 @@ has() {  # has PACKAGE FILES...
   for file in "$@"; do [[ -e $work/$package/usr/$file || -L $work/$package/usr/$file ]] || fail "$package has no $file"; done
 }
 has "$library" "lib/$soname" "lib/processhub-${soname#libprocesshub.so.}/processhub-report"
+if [[ ! $(ldd "$build/hubd" | awk '$1 == "libstdc++.so.6" { print $3 }') =~ ^(/usr)?/lib ]]; then
+  has "$library" "lib/processhub-${soname#libprocesshub.so.}/libstdc++.so.6"
+fi
 has libprocesshub-dev include/processhub/processhub.hpp lib/libprocesshub.so lib/libprocesshub_testing.so \
   lib/cmake/processhub/processhub-config.cmake lib/pkgconfig/processhub.pc
 has processhub bin/hubd bin/hubctl bin/zmq-monitor share/man/man1/{hubd,hubctl,zmq-monitor}.1 \

@@ -10,30 +10,33 @@ rm -rf "$root/packages"
 mkdir "$root/packages"
 cp "$packages"/*.deb "$root/packages"
 rm -f "$root"/packages/*-dbgsym_*
+cp "$(dirname "${BASH_SOURCE[0]}")/../../tools/packaging/install_toolchain.sh" "$root/packages"
 
 # Its processes end with it.
 unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" chroot "$root" bash -euo pipefail -s <<'END'
-export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C PATH=/usr/local/bin:/usr/sbin:/usr/bin
 step() { printf '\n-- %s\n' "$*"; }
 fail() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
 a=tcp://127.0.0.1:7001 b=tcp://127.0.0.1:7101 c=tcp://127.0.0.1:7201
 
 step "install"
 apt-get -q update >/dev/null
-apt-get -y -q -o Dpkg::Use-Pty=0 install --no-install-recommends /packages/*.deb g++ pkg-config </dev/null >/packages/apt.log ||
+apt-get -y -q -o Dpkg::Use-Pty=0 install --no-install-recommends /packages/*.deb pkg-config </dev/null >/packages/apt.log ||
   { tail -30 /packages/apt.log; fail "apt-get install"; }
 hubd --version
 
 step "plugins and a program, built with libprocesshub-dev"
 ln -sfn /proc/self/fd /dev/fd
+/packages/install_toolchain.sh </dev/null >/packages/toolchain.log
 examples=/usr/share/doc/processhub/examples
 mkdir -p /opt/shop /etc/processhub && cd /opt/shop
-compile() { g++ -std=c++20 "$@" $(pkg-config --cflags --libs processhub); }
+compile() { g++ -std=c++23 "$@" $(pkg-config --cflags --libs processhub); }
 compile -shared -fPIC "$examples/counter/plugin.cpp" -o libcounter.so
 compile -shared -fPIC $(ls "$examples"/wordcount/*.cpp | grep -v main.cpp) -o libwordcount.so
-compile $(ls "$examples"/wordcount/*.cpp | grep -v plugin.cpp) -o example_wordcount
+compile $(ls "$examples"/wordcount/*.cpp | grep -v plugin.cpp) -o example_wordcount -Wl,-rpath,"$(echo /usr/lib/processhub-*)"
 
-step "three nodes, as the unit file runs them"
+step "three nodes, as the unit file runs them, without the compiler's libraries"
+rm -r /opt/processhub-toolchain && ldconfig
 unit() { sed -n "s/%i/${2:-}/; s/^$1=//p" "$(dpkg -L processhub | grep 'processhub@.service$')"; }
 user=$(unit User)
 id "$user" 2>/dev/null || useradd --system "$user"

@@ -25,7 +25,7 @@ if ! buildah images localhost/base &>/dev/null; then
 fi
 
 step "the images"
-ours=(--build-arg BASE=localhost/base -f "$source/tools/packaging/Dockerfile")
+ours=(--build-arg BASE=localhost/base --build-arg MICROMAMBA=localhost/base -f "$source/tools/packaging/Dockerfile")
 build "${ours[@]}" --target sdk -t processhub-sdk "$source"
 build "${ours[@]}" -t processhub "$source"
 

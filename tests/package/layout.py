@@ -5,6 +5,7 @@ enumeration may gain values; any other difference breaks programs that were buil
 PH_REWRITE=1 writes the file anew.
 """
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -14,6 +15,7 @@ from xml.etree import ElementTree
 
 KNOWN = Path(__file__).with_name('libprocesshub.layout')
 SKIPPED = 77
+COMPILERS_OWN = re.compile(r'<lambda|\.Frame$')  # closures, and the frames of coroutines
 
 
 def described(include, compiler):
@@ -41,7 +43,7 @@ def layouts(scope, prefix=''):
     for part in scope.findall('*') + scope.findall('member-type/*'):
         name = prefix + part.get('name', '')
         is_type = part.tag in ('class-decl', 'union-decl', 'enum-decl') and not part.get('is-anonymous')
-        if is_type and not part.get('is-declaration-only') and '<lambda' not in name:
+        if is_type and not part.get('is-declaration-only') and not COMPILERS_OWN.search(name):
             yield name, facts_of(part)
         if is_type or part.tag == 'namespace-decl':
             yield from layouts(part, name + '::')

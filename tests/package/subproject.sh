@@ -50,7 +50,7 @@ for package in libabsl-dev libspdlog-dev libpq-dev libmicrohttpd-dev libcurl4-op
 done
 "${minimal[@]}" -DCMAKE_DISABLE_FIND_PACKAGE_{absl,spdlog}=OFF -DPROCESSHUB_{POSTGRESQL,GATEWAY,OTLP}=OFF >"$work/minimal.txt"
 if grep -rE --include='unity_*.cxx' '/(postgresql|gateway|otlp)/[^/]+$' "$work/minimal"; then fail "it compiles an omitted part"; fi
-"$cxx" -std=c++20 -Wall -Wextra -Werror -fsyntax-only -DMSGPACK_NO_BOOST -DPROCESSHUB_WITHOUT_{POSTGRESQL,GATEWAY,OTLP} \
+"$cxx" -std=c++23 -Wall -Wextra -Werror -Wno-cpp -fsyntax-only -DMSGPACK_NO_BOOST -DPROCESSHUB_WITHOUT_{POSTGRESQL,GATEWAY,OTLP} \
   -I"$source" -I"$source/core/include" "$source/transport/assembly/omitted_parts.cpp"
 
 step "configure with a static library that a node would have to load"

@@ -88,9 +88,7 @@ TEST_CASE("hooks: each is told on the nodes that the table of the guide says") {
     REQUIRE(quiet.settle(20s));
     Names all;
     for (const auto* node : cluster.running_nodes()) all.insert(node->name());
-    for (const auto& told : std::exchange(witness.told, {})) {
-      const auto& hook = told.first;  // clang 14 captures no structured binding
-      const auto& nodes = told.second;
+    for (const auto& [hook, nodes] : std::exchange(witness.told, {})) {
       if (hook == "priority_changed" || hook == "node_suspected") continue;  // each node tells of itself
       CAPTURE(hook);
       ++compared;

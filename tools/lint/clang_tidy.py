@@ -98,7 +98,7 @@ def findings_in(unit: Unit, build: Path, wanted: Lines) -> list[str]:
     joined.write_text("".join(texts))
     is_header = unit.files[0].suffix == ".hpp"
     run = subprocess.run(
-        ["clang-tidy", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
+        ["clang-tidy-22", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
          *(["--checks=-misc-unused-using-decls"] if is_header else []),  # a header has them for others
          str(unit.files[0] if is_header else joined),
          "--", "-xc++", "-Wno-unknown-warning-option", *unit.flags,

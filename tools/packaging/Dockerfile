@@ -1,8 +1,14 @@
 # Build it in the source folder: docker build -f tools/packaging/Dockerfile -t processhub .
 ARG BASE=debian:13-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
+
+FROM $MICROMAMBA AS micromamba
 
 # For the dev container: the compiler and the dependencies, without the source.
 FROM $BASE AS compiler
+COPY --from=micromamba /usr/bin/micromamba /usr/bin/
+COPY tools/packaging/install_toolchain.sh /usr/local/sbin/
+RUN install_toolchain.sh
 COPY tools/dev /tmp/processhub/tools/dev
 RUN /tmp/processhub/tools/dev install --build && rm -r /tmp/processhub \
  && apt-get install -y --no-install-recommends ca-certificates git sudo \

@@ -159,8 +159,8 @@ struct Codec<std::optional<T>> {
     protocol::put(w, *v);
   }
   static void get(Reader& r, std::optional<T>& v) {
-    v.reset();
-    if (!r.take_nil()) protocol::get(r, v.emplace());
+    if (r.take_nil()) return v.reset();
+    protocol::get(r, v.emplace());
   }
 };
 /// What one element costs in memory. A list may not cost much more than the bytes it came in: no sender can

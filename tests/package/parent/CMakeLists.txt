@@ -1,5 +1,5 @@
 # A stranger's project that takes ProcessHub from git and builds it together with its own programs.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(parent VERSION 7.3 LANGUAGES CXX)
 enable_testing()
 

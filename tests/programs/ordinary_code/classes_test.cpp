@@ -57,7 +57,6 @@ struct Close {
 };
 struct Door : ph::Worker, Greets {
   static void handlers(ph::Handlers<Door>& h) { h.on<&Door::greet>().on<&Door::on_stop>(); }
-#pragma GCC diagnostic ignored "-Woverloaded-virtual"
   void on_stop(const Close&) {}  // a handler may have this name
 
  private:

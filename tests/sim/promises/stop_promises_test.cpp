@@ -21,7 +21,8 @@ void check_goodbyes(ProbeCluster& lab, std::size_t expected) {
 }
 
 /// Returns a call that is applied, but whose caller is paused before the answer arrives.
-const Operation& lose_answer(ProbeCluster& lab, const std::string& caller, const std::string& id) {
+const Operation& lose_answer(ProbeCluster& lab, const std::string& caller, const char* child) {
+  const std::string id = child;
   const auto& call = lab.call(caller, id, Append{"1"}, 3h);
   REQUIRE(lab.cluster.run_until([&] { return lab.count(id + " 1") == 1; }, 5s));
   lab.cluster.split({caller}, lab.all_but(caller));

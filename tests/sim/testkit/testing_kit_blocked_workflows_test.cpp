@@ -35,8 +35,7 @@ TEST_CASE("blocked workflows: changed code repeats and skips nothing, and a roll
            {"ab!c", "of the signal 'other' there"},
            {"ab", "step 3, receive 'wait' of the signal 'note': the journal has it"},
            {"#b?c", "step 1, run 'a': its stored result does not fit"}}) {
-    const auto& code = changed;  // clang 14 cannot capture a structured binding
-    CAPTURE(code);
+    CAPTURE(changed);
     Log ran;
     Flows flows(script(ran, "ab?c"));
     flows.begin();

@@ -65,7 +65,8 @@ TEST_CASE("when_all: calls, tasks and operations run at once, and yield their re
       calls.push_back(ctx.call(id, note));
     }
     std::string out;
-    for (const auto& answer : co_await ph::when_all(calls)) out += answer ? *answer : "!";
+    const auto answers = co_await ph::when_all(calls);
+    for (const auto& answer : answers) out += answer ? *answer : "!";
     int ended = 0;
     const auto began = ctx.now();
     const auto [slow, none, quick, blocked] =

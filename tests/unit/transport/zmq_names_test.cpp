@@ -154,9 +154,8 @@ TEST_CASE("addresses are read as they are written, or refused with the reason") 
                                                    {"tcp://*:7001", ""},
                                                    {"tcp://[::]:7001", ""},
                                                    {"tcp://127.0.0.1:0", ""}}) {
-    const std::string written = text;  // clang 14 lets no lambda capture a binding
-    CAPTURE(written);
-    const auto address = zmq_detail::parse_peer_address(written);
+    CAPTURE(text);
+    const auto address = zmq_detail::parse_peer_address(text);
     CHECK(address.ok() == (*read != '\0'));
     if (address) CHECK(address->str() == read);
   }
