@@ -10,6 +10,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / 'docs'
 MERMAID = ROOT / 'build/mermaid/mermaid.min.js'
+SCRIPTS = (MERMAID, ROOT / 'tools/docs/mermaid_callback.js')
 LINK = re.compile(r'\[([^\]]*)\]\((\.\./[^)#\s]*)\)')
 log = logging.getLogger('mkdocs.hooks')  # a warning fails a strict build
 sources: set[Path] = set()
@@ -18,7 +19,7 @@ sources: set[Path] = set()
 def on_config(config: Any) -> None:
     """Without a local copy, the theme loads Mermaid from the web."""
     if MERMAID.exists():
-        config.extra_javascript.append(MERMAID.name)
+        config.extra_javascript.extend(script.name for script in SCRIPTS)
 
 
 def on_nav(nav: Any, files: Any, **_: Any) -> None:
@@ -58,6 +59,7 @@ def on_post_build(config: Any) -> None:
         copy.write_text(source.read_text(encoding='utf-8'), encoding='utf-8-sig')  # names its encoding
     shutil.copy(ROOT / 'tools/docs/site.css', site)
     if MERMAID.exists():
-        shutil.copy(MERMAID, site)
+        for script in SCRIPTS:
+            shutil.copy(script, site)
     subprocess.run(['doxygen', 'tools/docs/Doxyfile'], cwd=ROOT, env={**os.environ, 'SITE': str(site)},
                    check=True)
