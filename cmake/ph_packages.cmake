@@ -37,7 +37,10 @@ execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-file-name=libstdc++.so.6
   OUTPUT_VARIABLE ph_runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
 file(REAL_PATH "${ph_runtime}" ph_runtime)
 if(PROCESSHUB_TOOLS AND EXISTS "${ph_runtime}" AND NOT ph_runtime MATCHES "^(/usr)?/lib")
-  install(FILES "${ph_runtime}" RENAME libstdc++.so.6 DESTINATION "${CMAKE_INSTALL_LIBDIR}/${ph_reporter_folder}"
+  # CPack cannot move its symbols into the debug package, because it may have no build id.
+  set(ph_stripped_runtime "${PROJECT_BINARY_DIR}/package/libstdc++.so.6")
+  execute_process(COMMAND "${CMAKE_STRIP}" -o "${ph_stripped_runtime}" "${ph_runtime}" COMMAND_ERROR_IS_FATAL ANY)
+  install(FILES "${ph_stripped_runtime}" DESTINATION "${CMAKE_INSTALL_LIBDIR}/${ph_reporter_folder}"
     COMPONENT library EXCLUDE_FROM_ALL)
 endif()
 include(CPack)

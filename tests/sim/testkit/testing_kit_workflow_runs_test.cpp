@@ -31,7 +31,8 @@ TEST_CASE("workflow runs: run_each gives each run its own item, and yields the r
         const std::vector amounts{10, 20, 30};
         std::string paid;
         const auto pay = [](int cents, std::string_view key) { return std::to_string(cents) + key.back(); };
-        for (const auto& one : co_await steps.run_each("pay", amounts, pay)) paid += one.value() + ' ';
+        const auto results = co_await steps.run_each("pay", amounts, pay);
+        for (const auto& one : results) paid += one.value() + ' ';
         co_return paid;
       },
       {}, true);
