@@ -53,12 +53,16 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
   const auto code = request.error->code;
   // A call with `retry`, or to a durable child, is repeated if "the child is failed, until the timeout".
   // Other requests can queue behind that caller.
+  const auto is_repeated = [&](const Action& call) {
+    return e.may_be_failed(call.worker) && (call.step->has("retry") || e.worker(call.worker).has("durable"));
+  };
   const auto waits_for_failed = [&](const Action& call) {
-    return call.origin != nullptr && call.ended > call.issued + 3s && e.may_be_failed(call.worker) &&
-           (call.step->has("retry") || e.worker(call.worker).has("durable"));
+    return call.origin != nullptr && call.ended > call.issued + 3s && is_repeated(call);
   };
   if (e.any("call call_all", waits_for_failed)) return;
-  if (code == timeout && request.step->has("retry") && e.may_be_failed(request.worker)) return;
+  // The timeout can fall into the last attempt.
+  if (code == timeout && (request.step->has("retry") || request.step->is("call")) && is_repeated(request))
+    return;
   if (code == overloaded && finds_no_idle_entity(e, request)) return;
   require(code != timeout && code != overloaded && code != system, "fails_for_a_cause", request,
           " ends with ", request.error->message);
