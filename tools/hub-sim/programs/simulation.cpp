@@ -329,7 +329,11 @@ std::optional<Finding> simulate(const Program& program, const sim::Trace::Sink& 
 }
 
 std::optional<Finding> simulate_in_child(const Program& program) {
+#ifdef __SANITIZE_ADDRESS__
+  constexpr unsigned kCpuSeconds = 600;  // it runs up to ten times as long
+#else
   constexpr unsigned kCpuSeconds = 60;
+#endif
   const auto found = sim::search_in_child(
       [&] {
         const auto finding = simulate(program);
