@@ -9,6 +9,7 @@ export CONAN_HOME=$work/home
 rm -rf "$work" && mkdir -p "$work"
 cd "$work" # Conan adds a CMakeUserPresets.json to a current folder that has a CMakeLists.txt
 "$conan" profile detect
+echo 'compiler: {gcc: {version: ["16"]}}' >"$CONAN_HOME/settings_user.yml" # Conan 2.26 does not know it
 version=$("$conan" inspect "$here/../../tools/packaging" | sed -n 's/^version: //p')
 {
   printf 'include(default)\n[settings]\ncompiler.cppstd=23\n[conf]\ntools.cmake.cmaketoolchain:generator=Ninja\n[platform_requires]\n'
