@@ -258,6 +258,8 @@ endforeach()
 if(NOT PROCESSHUB_SANITIZE STREQUAL "thread" AND NOT CMAKE_CROSSCOMPILING)
   file(GLOB ordinary_sources CONFIGURE_DEPENDS programs/ordinary_code/*.cpp)
   set_source_files_properties(programs/ordinary_code/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  set_source_files_properties(programs/ordinary_code/newest_standard_test.cpp PROPERTIES
+    SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -std=c++26)
   ph_executable(ordinary_code SOURCES ${ordinary_sources} LIBS processhub::processhub doctest::doctest)
   target_compile_definitions(ordinary_code PRIVATE PROCESSHUB_API_LEVEL=5)
   # One worker has a handler with the name of a virtual function.

@@ -86,16 +86,10 @@ inline constexpr std::string_view kExpectsList = "a list";
 
 /// A container that travels as a list of its elements, and not as a text or as bytes.
 template <class F>
-concept IsList = kIsStandard<F> && requires(F& list) {
-  list.begin();
-} && !SameAsAny<typename F::value_type, char, unsigned char, std::byte> && !requires {
+concept IsList =
+    kIsStandard<F> && IsRange<F> && !SameAsAny<typename F::value_type, char, unsigned char, std::byte> &&
+    !requires {
   typename F::traits_type;
-};
-template <class F>
-concept IsTuple = kIsStandard<F> && requires {
-  std::tuple_size<F>::value;
-} && !requires {
-  typename F::value_type;
 };
 
 /// What a field takes, as a person would say it; empty for what is no simple value.

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstddef>
+#include <iterator>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -26,6 +27,21 @@ using FieldTypes = decltype(detail::fields_of(std::declval<T&>())(ListTypes()));
 
 template <class T>
 inline constexpr bool kIsStandard = full_type_name<T>().starts_with("std::");
+
+/// Since C++26 an optional is a range too, but its form stays that of its value.
+template <class T>
+concept IsRange = requires(T& range) {
+  std::begin(range);
+}
+&&!requires(T & optional) { optional.has_value(); };
+
+/// A pair or a tuple, but not an array or a complex number.
+template <class F>
+concept IsTuple = kIsStandard<F> && requires {
+  std::tuple_size<F>::value;
+} && !requires {
+  typename F::value_type;
+};
 
 /// The elements of an array, or the arguments of a template of the standard library.
 template <class T>

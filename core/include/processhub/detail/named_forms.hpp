@@ -133,7 +133,7 @@ void pack_container(NamedPacker& out, const T& value) {
   if constexpr (requires { typename T::mapped_type; }) {
     out.pack_map(static_cast<std::uint32_t>(value.size()));
     for (const auto& [key, element] : value) detail::pack_named<kHow>(out.pack(key), element);
-  } else if constexpr (requires { std::begin(value); }) {
+  } else if constexpr (IsRange<const T>) {
     out.pack_array(static_cast<std::uint32_t>(std::distance(std::begin(value), std::end(value))));
     for (const auto& element : value) put(element);
   } else if constexpr (requires { value.valueless_by_exception(); }) {

@@ -203,7 +203,7 @@ Shape shape_of_container() {
     return {.kind = Kind::map,
             .parts = kShapes<typename T::key_type, typename T::mapped_type>,
             .meaning = name.ends_with("multimap") ? Shape::Meaning::multimap : Shape::Meaning::plain};
-  } else if constexpr (requires(T & value) { std::begin(value); }) {
+  } else if constexpr (IsRange<T>) {
     using Element = typename T::value_type;
     constexpr bool is_bytes = std::is_same_v<Element, char> || std::is_same_v<Element, unsigned char> ||
                               std::is_same_v<Element, std::byte>;
@@ -212,7 +212,7 @@ Shape shape_of_container() {
     return is_bytes ? Shape() : Shape{Kind::list, kShapes<Element>};
   } else if constexpr (requires(T & value) { value.valueless_by_exception(); }) {
     return {Kind::variant, detail::shapes_of(ElementsOf<T>())};
-  } else if constexpr (requires { std::tuple_size<T>::value; }) {
+  } else if constexpr (IsTuple<T>) {
     return {Kind::tuple, detail::shapes_of(ElementsOf<T>())};
   } else if constexpr (requires(T & value) { *value; }) {
     return {Kind::optional, kShapes<decltype(*std::declval<T&>())>};
