@@ -157,6 +157,8 @@ bool WorkerObject::when_saved(const std::function<void()>& then) {
 void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                               std::string_view message, Bytes body) {
   if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
+  if (ReminderBook::is_reserved(name))
+    throw std::invalid_argument("processhub: the name of a reminder cannot begin with 'ph.running/'");
   const auto due =
       std::chrono::duration_cast<std::chrono::microseconds>(in_range(when).time_since_epoch()).count();
   durable_->remind(

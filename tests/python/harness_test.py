@@ -184,6 +184,8 @@ class AccountTest(unittest.TestCase):
         self.node.advance(day / 2)
         self.assertEqual(self.cents('ada'), 102)
         self.assertRaisesRegex(Crash, 'not durable', self.do_in, 'bob', lambda ctx: ctx.remind('a', day, 'x'))
+        self.assertRaisesRegex(Crash, 'cannot begin', self.do_in, 'ada',
+                               lambda ctx: ctx.remind('ph.running/5/a', day, 'x'))
 
     def test_topics_and_broadcasts(self):
         self.do_in('ada', lambda ctx: ctx.publish('interest.daily', 'deposit', [1]))

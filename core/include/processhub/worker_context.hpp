@@ -381,7 +381,8 @@ class PROCESSHUB_API WorkerContext {
   /// idempotency key, it is derived from that key.
   virtual std::string call_id() const { return {}; }
   /// A message to itself, kept with the state: it comes once, also after all nodes were gone meanwhile. The
-  /// same name takes the place of an earlier one. Throws std::logic_error if the child is not durable.
+  /// same name takes the place of an earlier one. Throws std::logic_error if the child is not durable, and
+  /// std::invalid_argument if the name begins with `ph.running/`.
   template <class M>
   void remind(std::string_view name, std::chrono::system_clock::time_point when, const M& message) {
     remind_raw(name, when, message_name<M>(), detail::encode_labelled(message));

@@ -24,6 +24,8 @@ ReminderBook::Key key_of(const Reminder& reminder) {
 
 }  // namespace
 
+bool ReminderBook::is_reserved(std::string_view name) { return name.starts_with(kRunning); }
+
 void ReminderBook::load(std::vector<Reminder> stored) {
   std::stable_partition(stored.begin(), stored.end(),
                         [](const Reminder& one) { return !one.name.starts_with(kRunning); });

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,9 @@ class ReminderBook {
   static constexpr std::uint32_t kMostFailures = 6;
   /// When a reminder is due, and its name. No two reminders in the book have the same key.
   using Key = std::pair<std::uint64_t, std::string>;
+
+  /// The book would mistake a worker's reminder of this name for a running one.
+  static bool is_reserved(std::string_view name);
 
   /// Handlers that were running when the record was saved will run again.
   void load(std::vector<Reminder> stored);

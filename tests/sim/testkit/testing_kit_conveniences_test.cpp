@@ -135,6 +135,17 @@ TEST_CASE("a reminder can be set with a delay") {
   }
 }
 
+TEST_CASE("a reminder cannot have the private name of a running one") {
+  Stage stage([](ph::WorkerContext& ctx) -> Text {
+    CHECK_THROWS_AS(ctx.remind("ph.running/5/x", 1s, Note{"-"}), std::invalid_argument);
+    ctx.remind("ph.running", 1s, Note{"+"});
+    co_return "";
+  });
+  stage.run("kept/1");
+  stage.run_for(1min);
+  CHECK(*stage.call("a", "kept/1", Note{}) == "1+");
+}
+
 TEST_CASE("any text can be escaped as a key") {
   CHECK(ph::escape_key("Ann Lee/é%*") == "Ann%20Lee%2Fé%25%2A");
   CHECK(ph::escape_key("ann+x@example.org") == "ann+x@example.org");

@@ -419,11 +419,13 @@ class Node:
         """Answers the request that the host has just written."""
         child = self._current
         assert child is not None  # the host asks only during a step
-        if self._frames[-1][0] == 'remind' and not child.durable:
+        request = self._frames[-1]
+        if request[0] == 'remind' and (not child.durable or request[1].startswith('ph.running/')):
             self._frames.pop()
-            return frame('result', encode_error(Error('invalid', 'the child is not durable'), False))
+            why = "its name cannot begin with 'ph.running/'" if child.durable else 'the child is not durable'
+            return frame('result', encode_error(Error('invalid', why), False))
         letter = child.object.letters.get(child.object.handler)
-        if self._frames[-1][0] == 'saved':
+        if request[0] == 'saved':
             return self._result_of_saved(child, letter)
         call_id = letter.call_id if letter and child.durable else ''
         kind, name, user = letter.caller if letter else CallerInfo()
