@@ -87,7 +87,7 @@ add_test(NAME checks/clang_finds_no_unqualified_call
 set_tests_properties(checks/clang_finds_no_unqualified_call PROPERTIES LABELS checks TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 add_test(NAME checks/clang_destroys_a_task_once
-  COMMAND bash -c [[command -v clang++ || exit 77; clang++ -std=c++20 -O2 -DMSGPACK_NO_BOOST "-I$0" "$1" -o "$2" && "$2"]]
+  COMMAND bash -c [[command -v clang++-22 || exit 77; clang++-22 -std=c++20 -O2 -DMSGPACK_NO_BOOST "-I$0" "$1" -o "$2" && "$2"]]
     "${include_root}" "${CMAKE_CURRENT_SOURCE_DIR}/throwing_task.cpp" "${CMAKE_CURRENT_BINARY_DIR}/throwing_task")
 set_tests_properties(checks/clang_destroys_a_task_once PROPERTIES LABELS checks TIMEOUT 120 SKIP_RETURN_CODE 77)
 

@@ -13,7 +13,7 @@ run() {  # run EXPECTED-STATUS ARGS...: only the stand-ins and these plain tools
   local expected=$1 state=0
   shift
   : >"$box/apt"
-  BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= CXX= PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
+  BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= CXX=${COMPILER:-} PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
   [[ $state == "$expected" ]] || fail "tools/dev $* ended with $state, not $expected"
 }
 for tool in bash cat grep env readlink dirname nproc mkdir rm touch ln; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
@@ -41,6 +41,7 @@ stand_in ctest 'echo "ctest $*"; echo "  Test #1: ${SELECTED:-checks/structure}"
 stand_in python3 "exec $(python3 -c 'import sys; print(sys.executable)') \"\$@\""
 stand_in id 'echo 0'
 stand_in apt-get 'echo "$@" >>"$BOX/apt"; exit ${APT_STATE:-0}'
+COMPILER='env c++' run 0 install
 run 0 install
 [[ ! -s $box/apt ]] || fail "apt-get was called though nothing is missing"
 

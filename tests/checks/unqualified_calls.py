@@ -17,12 +17,12 @@ CONTROL = "namespace processhub { void control(); template <class T> void calls(
 
 
 def main():
-    if not shutil.which("clang++"):
+    if not shutil.which("clang++-22"):
         return 77
     root = Path(sys.argv[1])
     source = "".join(f"#include <{header.relative_to(root)}>\n" for header in sorted(root.rglob("*.hpp")))
     tree = subprocess.run(
-        ["clang++", "-std=c++20", "-fsyntax-only", "-fno-color-diagnostics", "-DMSGPACK_NO_BOOST",
+        ["clang++-22", "-std=c++20", "-fsyntax-only", "-fno-color-diagnostics", "-DMSGPACK_NO_BOOST",
          "-DPROCESSHUB_API_LEVEL=5", f"-I{root}", "-Xclang", "-ast-dump",
          "-Xclang", "-ast-dump-filter=processhub", "-xc++", "-"],
         input=source + CONTROL, stdout=subprocess.PIPE, text=True, check=True).stdout

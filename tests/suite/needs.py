@@ -32,7 +32,7 @@ OTHERS = {
     'checks/exit_in_handler': ('exit_in_handler', ''),
     'checks/(exports|linker)': ('processhub_testing', ''),
     'checks/(alerts|dashboard)': ('', 'promtool'),
-    'checks/clang': ('', 'clang libprotobuf-dev'),
+    'checks/clang': ('', 'clang-22 libprotobuf-dev'),
     'checks/costs': ('call_costs', 'valgrind strace'),
     'checks/peers': ('hub-bench tools/peers/all', PEERS),
     'checks/|docs/(links|the_checks)': ('', 'git'),
