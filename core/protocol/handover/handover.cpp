@@ -60,6 +60,8 @@ Handover::Giving Handover::give(const LocalChild& local, NodeId to) {
   auto* out = outgoing(local.uid);
   if (out != nullptr && out->serial == local.serial) {
     if (out->unwanted) return Giving::not_now;
+    // Another new owner waits until this node lists the child no more.
+    if (several_ && out->to != to && out->kept_until != kNever) out->kept_until = ctx_.now;
     if (out->to == to && out->phase == Phase::frozen && !out->all_sent) send_state(local.uid, *out);
     return Giving::under_way;
   }
@@ -291,7 +293,9 @@ Handover::Fate Handover::fate(const Child& child, bool beaten, bool goes_on) {
   if (listed && !there->listed()) return Fate::taken;  // it ran there, and has moved on
   if (listed && up && !(plan_.confirm && there->state == InstanceState::starting)) {
     out->state = {};
-    if (goes_on || plan_.retention == Duration::zero() || membership_.status() == MemberStatus::leaving)
+    const bool needs_instance = several_ && child.has_owner(ctx_.self());
+    if (goes_on || needs_instance || plan_.retention == Duration::zero() ||
+        membership_.status() == MemberStatus::leaving)
       return Fate::taken;
     if (out->kept_until == kNever) out->kept_until = ctx_.now + plan_.retention;
     return ctx_.now < out->kept_until ? Fate::wait : Fate::taken;

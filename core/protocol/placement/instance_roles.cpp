@@ -29,11 +29,12 @@ bool InstanceRoles::has_passive(const Child& child) {
                      [](const Entry& e) { return e.listed() && e.role == Role::passive; });
 }
 
-/// Of those that have to let the child go and those that get it, both in order of name, the i-th gives to the
-/// i-th. Rows stay until all owners run it, and who started meanwhile has the higher epoch: so a pair lasts
-/// until all are done. But whoever is to be active takes it from the active one. No node: nobody gives to us.
+/// The former owner whose instance this node replaces, if any. The next active instance replaces the active
+/// one. Without a state to hand over, a source ends before its target starts, so released rows stay paired.
 NodeId InstanceRoles::giver(const Child& child) const {
   if (const auto* active = predecessor(child)) return active->node;
+  if (handover_.hot() && !child.durable())
+    return handover_.is_heir(child.uid) ? NodeId() : source_of(sources(child));
   std::vector<NodeId> givers;
   std::vector<NodeId> takers;
   std::uint64_t before = 0;
@@ -50,6 +51,24 @@ NodeId InstanceRoles::giver(const Child& child) const {
   std::sort(takers.begin(), takers.end());
   const auto at = std::find(takers.begin(), takers.end(), ctx_.self()) - takers.begin();
   return static_cast<std::size_t>(at) < givers.size() ? givers[static_cast<std::size_t>(at)] : NodeId();
+}
+
+SourceFacts InstanceRoles::sources(const Child& child) const {
+  SourceFacts f;
+  for (const auto& e : child.entries()) {
+    if (child.has_owner(e.node)) continue;
+    if (!e.listed() && e.reason == RunReason::move) ++f.handed_over;
+    if (!e.listed() || !membership_.is_up(e.node)) continue;
+    f.sources.push_back({e.node, e.runs()});
+    if (handover_.holds(child.uid, e.node) || (!f.chosen && moves_.has_asked(child.uid, e.node)))
+      f.chosen = e.node;
+  }
+  std::ranges::sort(f.sources, std::less(), &SourceFacts::Source::node);
+  for (const auto owner : child.owners()) {
+    const auto* e = child.entry_of(owner);
+    if (owner < ctx_.self() && (e == nullptr || !e->listed())) ++f.rank;
+  }
+  return f;
 }
 
 NodeId InstanceRoles::holder(const Child& child) const {
@@ -119,7 +138,9 @@ bool InstanceRoles::goes_on_as_passive(const Child& child, const LocalChild& loc
   return child.has_owner(ctx_.self()) ||
          std::any_of(child.owners().begin(), child.owners().end(), [&](NodeId owner) {
            const auto* e = child.entry_of(owner);
-           return owner != successor && (e == nullptr || !e->listed());
+           // An owner that is giving its instance away will need another.
+           return owner != successor && (e == nullptr || !e->listed() || e->state == InstanceState::moving ||
+                                         e->state == InstanceState::stopping);
          });
 }
 

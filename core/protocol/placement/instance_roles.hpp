@@ -7,6 +7,8 @@
 #include "core/protocol/handover/handover.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/placement/instances.hpp"
+#include "core/protocol/placement/move_tracker.hpp"
+#include "core/protocol/placement/next_step.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "processhub/strategy_catalog.hpp"
 
@@ -15,11 +17,12 @@ namespace processhub::protocol {
 class InstanceRoles {
  public:
   InstanceRoles(Context& context, const Membership& membership, Supervisor& supervisor,
-                const Handover& handover, const StrategySet& strategies)
+                const Handover& handover, const MoveTracker& moves, const StrategySet& strategies)
       : ctx_(context),
         membership_(membership),
         supervisor_(supervisor),
         handover_(handover),
+        moves_(moves),
         strategies_(strategies) {}
 
   const Redundancy& strategy() const { return *strategies_.redundancy; }
@@ -70,6 +73,7 @@ class InstanceRoles {
  private:
   Role among(const Child& child, NodeId node, const SmallVector<NodeId, 2>& owners) const;
   NodeId giver(const Child& child) const;
+  SourceFacts sources(const Child& child) const;
   static bool has_passive(const Child& child);
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
 
@@ -77,6 +81,7 @@ class InstanceRoles {
   const Membership& membership_;
   Supervisor& supervisor_;
   const Handover& handover_;
+  const MoveTracker& moves_;
   const StrategySet& strategies_;
   mutable std::vector<NodeId> asked_of_{};  ///< as the strategy takes owners
   bool replicated_ = false;

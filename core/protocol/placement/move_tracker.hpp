@@ -102,6 +102,10 @@ class MoveTracker {
   /// It is not wanted any more. False: it was not before.
   bool forget(const Uid& uid) { return moves_.erase(uid) > 0; }
   bool contains(const Uid& uid) const { return moves_.contains(uid); }
+  bool has_asked(const Uid& uid, NodeId from) const {
+    const auto found = moves_.find(uid);
+    return found != moves_.end() && found->second.from == from;
+  }
   std::size_t size() const { return moves_.size(); }
   const std::map<Uid, Move>& all() const { return moves_; }
 

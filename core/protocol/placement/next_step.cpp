@@ -1,5 +1,7 @@
 #include "core/protocol/placement/next_step.hpp"
 
+#include <algorithm>
+
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -7,6 +9,11 @@ namespace processhub::protocol {
 namespace {
 
 Step stop(StopReason reason, const char* why = nullptr) { return {Act::stop, {}, reason, why}; }
+
+Step stop_surplus(bool settled, bool checked, const char* why = nullptr) {
+  if (!settled) return {Act::wait};
+  return checked ? stop(StopReason::move, why) : Step{Act::check_tables};
+}
 
 /// What is marked and what is here differ: the mark was set or cleared by hand, or by who ran it before.
 Step settle_failure(const RunningFacts& f) {
@@ -37,7 +44,7 @@ Step next_step(const RunningFacts& f) {
 
 Step next_step(const ReplicaFacts& f) {
   if (!f.owned && f.all_owners_run && !f.needed)
-    return f.settled ? stop(StopReason::move, "stopped, its owners run it") : Step{Act::wait};
+    return stop_surplus(f.settled, f.checked, "stopped, its owners run it");
   if (!f.owned && !f.outdated) return {Act::keep};
   if (f.busy) return {};
   if (f.wanted == f.role && !f.outdated) return {Act::keep};
@@ -54,7 +61,7 @@ Step next_step(const ReplicaFacts& f) {
 Step next_step(const FrozenFacts& f) {
   if (f.fate == Handover::Fate::taken) return f.goes_on ? Step{Act::step_back} : stop(StopReason::move);
   if ((f.fate == Handover::Fate::back || f.uncommitted) && f.surplus)
-    return f.settled ? stop(StopReason::move) : Step{Act::wait};
+    return stop_surplus(f.settled, f.checked);
   if (f.winner) return {Act::merge, f.winner, StopReason::conflict};
   if (f.fate == Handover::Fate::wait) return {};
   return {!f.settled || f.reserving ? Act::wait : Act::reserve};
@@ -76,7 +83,16 @@ Step next_step(const MissingFacts& f) {
   if (f.lost && f.gone_for_good) return {f.heard_all ? Act::remove : Act::ask_last_words};
   if (f.lost) return {f.replicated ? Act::wait : Act::ask_last_words};
   if (f.may_lack_rows && !f.heard_all) return {Act::ask_last_words};
+  if (!f.checked) return {Act::check_tables};
   return {mutated(Mutation::never_takes_over) ? Act::none : Act::reserve};
+}
+
+NodeId source_of(const SourceFacts& f) {
+  if (f.chosen) return f.chosen;
+  if (f.sources.empty() || f.rank >= f.sources.size() + f.handed_over) return {};
+  const auto& paired = f.sources[std::min(f.rank, f.sources.size() - 1)];
+  const auto free = std::ranges::find_if(f.sources, &SourceFacts::Source::is_free);
+  return paired.is_free || free == f.sources.end() ? paired.node : free->node;
 }
 
 Step next_step(const ForeignFacts& f) {

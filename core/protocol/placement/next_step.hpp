@@ -4,8 +4,10 @@
 // case.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/handover/handover.hpp"
@@ -33,6 +35,7 @@ enum class Act : std::uint8_t {
   drop_row,         ///< nobody needs to know any more that it ran here
   remove,           ///< the child, for good
   ask_last_words,   ///< of a node that is gone: others may know that it let the child go
+  check_tables,     ///< before a step that would lose a replica's state if a row were outdated
 };
 
 struct Step {
@@ -59,6 +62,7 @@ struct ReplicaFacts {
   bool has_successor = false;     ///< the one that is to be active is there, and takes no state from here
   bool first_unresolved = false;  ///< a node that was to start it first has not said what became of it
   bool settled = true;
+  bool checked = true;  ///< here and below: the TableCheck is done, or the child needs none
 };
 Step next_step(const ReplicaFacts& f);
 
@@ -89,6 +93,7 @@ struct FrozenFacts {
   NodeId winner{};           ///< runs a later one, which was not made from this state
   bool reserving = false;
   bool settled = true;
+  bool checked = true;
 };
 Step next_step(const FrozenFacts& f);
 
@@ -117,8 +122,23 @@ struct MissingFacts {
   bool replicated = false;
   bool may_lack_rows = false;  ///< of its last node, which may have released it
   bool settled = true;
+  bool checked = true;
 };
 Step next_step(const MissingFacts& f);
+
+/// The former owners that still list an instance of a replicated child, as a new owner sees them.
+struct SourceFacts {
+  struct Source {
+    NodeId node{};
+    bool is_free = true;  ///< it has not begun to hand its instance over
+  };
+  std::vector<Source> sources{};  ///< in order of name
+  NodeId chosen{};                ///< the source that has sent its state here, or has been asked for it
+  std::size_t rank = 0;           ///< of this node among the owners that lack an instance, by name
+  std::size_t handed_over = 0;    ///< former owners whose instance has moved; its new row may be missing here
+};
+/// The node whose state this node takes. No node: the child gets a further instance, from its args.
+NodeId source_of(const SourceFacts& f);
 
 /// A child that belongs elsewhere, or nowhere, and does not run here.
 struct ForeignFacts {

@@ -22,14 +22,15 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
       handover_(handover),
       owners_(owners),
       events_(events),
-      roles_(context, membership, supervisor, handover, strategies),
       moves_(context, links),
+      roles_(context, membership, supervisor, handover, moves_, strategies),
       deferrals_(context),
+      table_check_(membership, registry_sync),
       reservations_(context, registry, links, membership, *this),
       rebalancer_(context, registry, membership, registry_sync, balancer, owners),
       search_(context, registry, owners, rebalancer_),
       facts_(context, registry, links, membership, registry_sync, supervisor, quorum, handover, owners,
-             roles_, reservations_, search_, deferrals_, events) {
+             roles_, reservations_, search_, deferrals_, table_check_, events) {
   supervisor_.tell_roles(roles_.strategy().signals());
   supervisor_.tell_saves(!roles_.strategy().singleton());
 }
@@ -161,6 +162,8 @@ void Placement::flush() {
   news_.flush(ctx_);
   moves_.flush();
   reservations_.flush();
+  for (const auto& uid : table_check_.flush())
+    if (auto* child = registry_.find(uid)) enqueue(*child);
 }
 
 void Placement::on_session_end(NodeId peer) {

@@ -131,9 +131,10 @@ class Placement final : private ReservationEvents {
   Handover& handover_;
   OwnerSelector& owners_;
   PlacementEvents& events_;
-  InstanceRoles roles_;
   MoveTracker moves_;
+  InstanceRoles roles_;
   MoveDeferrals deferrals_;
+  TableCheck table_check_;
   Reservations reservations_;
   Rebalancer rebalancer_;
   MoveNews news_{};

@@ -58,6 +58,7 @@ ReplicaFacts PlacementFacts::replica(const Child& child, const LocalChild& local
   f.has_successor = f.wanted != Role::active && roles_.has_successor(child);
   f.first_unresolved = rows.first_unresolved();
   f.settled = settled();
+  f.checked = is_checked(child);
   return f;
 }
 
@@ -72,6 +73,7 @@ FrozenFacts PlacementFacts::frozen(const Child& child, const LocalChild& local) 
   if (winner != nullptr && handover_.is_lost(child.uid, winner->node)) f.winner = winner->node;
   f.reserving = reservations_.contains(child.uid);
   f.settled = settled();
+  f.checked = is_checked(child);
   return f;
 }
 
@@ -117,7 +119,12 @@ MissingFacts PlacementFacts::missing(const Child& child) const {
                     (child.entries().empty() ||
                      (registry_.parents().contains(child.spec->spec.id) && rows.loss() != Loss::none));
   f.heard_all = !(f.gone_for_good || f.may_lack_rows) || heard_last_words(child);
+  f.checked = is_checked(child) || handover_.has_begun(child.uid);
   return f;
+}
+
+bool PlacementFacts::is_checked(const Child& child) const {
+  return !roles_.replicated(child) || !hands_over(child) || table_check_.is_done(child.uid);
 }
 
 /// A silent node may be across a network partition. So it gets some time, and the smaller side never decides.

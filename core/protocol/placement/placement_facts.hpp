@@ -19,6 +19,7 @@
 #include "core/protocol/placement/owners/owner_selector.hpp"
 #include "core/protocol/placement/owners/partition_owners.hpp"
 #include "core/protocol/placement/reservations.hpp"
+#include "core/protocol/placement/table_check.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"
@@ -52,7 +53,7 @@ class PlacementFacts {
                  RegistrySync& registry_sync, Supervisor& supervisor, const Quorum& quorum,
                  Handover& handover, const OwnerSelector& owners, const InstanceRoles& roles,
                  const Reservations& reservations, const OwnerSearch& search, const MoveDeferrals& deferrals,
-                 const PlacementEvents& events)
+                 const TableCheck& table_check, const PlacementEvents& events)
       : ctx_(context),
         registry_(registry),
         links_(links),
@@ -66,6 +67,7 @@ class PlacementFacts {
         reservations_(reservations),
         search_(search),
         deferrals_(deferrals),
+        table_check_(table_check),
         events_(events) {}
 
   // -- switches; see the functions of Placement that set them
@@ -114,6 +116,7 @@ class PlacementFacts {
  private:
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
   ReplicaFacts replica(const Child& child, const LocalChild& local) const;
+  bool is_checked(const Child& child) const;
   bool is_held(const Child& child, const Entry* other) const;
   bool is_given_up(NodeId lost) const;
   bool is_gone_for_good(const Child& child) const;
@@ -133,6 +136,7 @@ class PlacementFacts {
   const Reservations& reservations_;
   const OwnerSearch& search_;
   const MoveDeferrals& deferrals_;
+  const TableCheck& table_check_;
   const PlacementEvents& events_;
   bool active_ = true;
   bool moves_held_ = false;

@@ -24,6 +24,7 @@ void Placement::evaluate(Child& child) {
   auto* local = supervisor_.find(child.uid);
   if (!child.spec) {
     moves_.forget(child.uid);
+    table_check_.forget(child.uid);
     if (local != nullptr && events_.delays_stop(*local)) return wait(child);
     if (local != nullptr)
       return supervisor_.stop(child.uid, local->is_entity() ? StopReason::conflict : StopReason::user);
@@ -125,10 +126,12 @@ void Placement::carry_out(const Step& step, Child& child) {
   auto* local = supervisor_.find(child.uid);
   const auto& id = child.spec->spec.id;
   PH_CHECK(local != nullptr || !needs_worker(step.act));
+  table_check_.on_step(child.uid, step.act);
   switch (step.act) {
     case Act::none:
       return;
     case Act::wait:
+    case Act::check_tables:
       return wait(child);
     case Act::start:  // Who may have gone on without this node has to see at once that it starts here.
       PH_CHECK(local == nullptr && facts_.active());
@@ -140,6 +143,7 @@ void Placement::carry_out(const Step& step, Child& child) {
       return ask_for(child, step.node);
     case Act::await_role:  // until then this is no move: it would take the place of one
       end_move(child.uid);
+      handover_.decline(child.uid);  // a state that is here may come from the node that is to take the role
       return wait(child);
     case Act::activate:
       return handover_.activate(*local);

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "tests/live/support/fault_checks.hpp"
 #include "tests/live/support/process_cluster.hpp"
+#include "tests/live/support/states.hpp"
 
 namespace cluster_replication_test {
 
@@ -129,6 +131,33 @@ TEST_CASE(
   check_restart(cluster, "x-1");
   CHECK(cluster.terminate("e") == 0);
   require_replicated(cluster, without(kSix, "e"), 2, 1);
+}
+
+TEST_CASE("factor 2, active_active, hot_swap: each instance keeps its state through joins and leaves") {
+  using counter_messages::Add;
+  using counter_messages::Total;
+  ProcessCluster cluster;
+  auto flags = replication(cluster, "2", "active_active");
+  flags.insert(flags.end(), {"--migration", "hot_swap"});
+  cluster.set_flags(flags, {});
+  cluster.start(Names{"a", "b", "c"});
+  live::States states(cluster, {"c"}, kChildren);
+  states.start("counter");
+  const auto instances_with_one = [&](std::int64_t added) {
+    require_replicated(cluster, cluster.names(), 2, 2);
+    std::size_t found = 0;
+    for (std::int64_t i = 0; std::cmp_less(i, kChildren); ++i) {
+      const auto all = states.client().call_all<Total>(live::States::name_of(i), Add{added}).get();
+      REQUIRE(all.ok());
+      for (const auto& instance : *all) found += instance.answer && instance.answer->total == 1 ? 1 : 0;
+    }
+    return found;
+  };
+  REQUIRE(instances_with_one(1) == 2 * kChildren);
+
+  for (const auto* name : {"d", "e"}) cluster.start(name);
+  for (const auto* name : {"a", "b"}) CHECK(cluster.terminate(name) == 0);
+  CHECK(instances_with_one(0) == 2 * kChildren);
 }
 
 TEST_CASE("six nodes, factor 4, active_active: every instance is active and answers on its own node") {

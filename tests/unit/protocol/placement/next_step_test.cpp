@@ -53,7 +53,8 @@ std::string text_of(const Step& step) {
                                                     {Act::release_row, "release row"},
                                                     {Act::drop_row, "drop row"},
                                                     {Act::remove, "remove"},
-                                                    {Act::ask_last_words, "ask last words"}};
+                                                    {Act::ask_last_words, "ask last words"},
+                                                    {Act::check_tables, "check tables"}};
   std::string text = kNames.at(step.act);
   if (step.node) text += " " + std::string(step.node.name());
   if (step.act == Act::stop) text += " (" + std::string(to_string(step.reason)) + ")";
@@ -89,6 +90,7 @@ const Words<ReplicaFacts> kReplica = {
     {"has_successor", [](auto& f) { f.has_successor = true; }},
     {"first_unresolved", [](auto& f) { f.first_unresolved = true; }},
     {"unsettled", [](auto& f) { f.settled = false; }},
+    {"unchecked", [](auto& f) { f.checked = false; }},
 };
 
 }  // namespace
@@ -142,6 +144,7 @@ TEST_CASE("next step: one of several instances runs here") {
     not_owned                                   -> keep
     not_owned all_run                           -> stop (move)
     not_owned all_run unsettled                 -> wait
+    not_owned all_run unchecked                 -> check tables
     not_owned all_run needed                    -> keep
     not_owned outdated                          -> demote
     outdated unsettled                          -> wait
@@ -170,6 +173,8 @@ TEST_CASE("next step: a child whose state is given away") {
     back reserving                              -> wait
     back surplus                                -> stop (move)
     back surplus unsettled                      -> wait
+    back surplus unchecked                      -> check tables
+    taken unchecked                             -> stop (move)
     uncommitted surplus                         -> stop (move)
     surplus                                     -> nothing
     winner=b                                    -> merge into b
@@ -182,6 +187,7 @@ TEST_CASE("next step: a child whose state is given away") {
                       {"uncommitted", [](auto& f) { f.uncommitted = true; }},
                       {"winner=b", [](auto& f) { f.winner = kB; }},
                       {"reserving", [](auto& f) { f.reserving = true; }},
+                      {"unchecked", [](auto& f) { f.checked = false; }},
                       {"unsettled", [](auto& f) { f.settled = false; }}});
 }
 
@@ -210,6 +216,8 @@ TEST_CASE("next step: a child that belongs here and does not run") {
     first_here heard_late                       -> start
     first_here heard_late unsettled             -> wait
     holder=b                                    -> ask b
+    unchecked                                   -> check tables
+    holder=b unchecked                          -> ask b
     holder=b first_unresolved                   -> ask b
     holder=b role_goes_first                    -> await role
     first_unresolved                            -> wait
@@ -231,7 +239,21 @@ TEST_CASE("next step: a child that belongs here and does not run") {
                        {"gone_for_good", [](auto& f) { f.gone_for_good = true; }},
                        {"unheard", [](auto& f) { f.heard_all = false; }},
                        {"replicated", [](auto& f) { f.replicated = true; }},
+                       {"unchecked", [](auto& f) { f.checked = false; }},
                        {"unsettled", [](auto& f) { f.settled = false; }}});
+}
+
+TEST_CASE("next step: from which former owner a new owner takes a state") {
+  const auto c = NodeId::of("c", 1);
+  CHECK(source_of({}) == NodeId());
+  CHECK(source_of({.sources = {{kB}, {c}}}) == kB);
+  CHECK(source_of({.sources = {{kB}, {c}}, .rank = 1}) == c);
+  CHECK(source_of({.sources = {{kB}, {c}}, .rank = 2}) == NodeId());
+  CHECK(source_of({.sources = {{kB}, {c}}, .rank = 2, .handed_over = 1}) == c);
+  CHECK(source_of({.sources = {{kB, false}, {c}}}) == c);
+  CHECK(source_of({.sources = {{kB, false}, {c, false}}}) == kB);
+  CHECK(source_of({.sources = {{kB, false}, {c}}, .chosen = kB, .rank = 1}) == kB);
+  CHECK(source_of({.handed_over = 1}) == NodeId());
 }
 
 TEST_CASE("next step: a child that belongs elsewhere") {
