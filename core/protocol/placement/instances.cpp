@@ -108,6 +108,18 @@ bool Instances::outlive(const Generation& generation) const {
                      [&](const Entry& e) { return e.node != self_ && generation < e.generation(); });
 }
 
+bool Instances::comes_from_leaver() const {
+  const auto is_source = [&](const Entry& e) {
+    return !child_.has_owner(e.node) && (e.listed() || e.reason == RunReason::move);
+  };
+  const auto* last = child_.latest(is_source);
+  return std::ranges::any_of(child_.entries(), [&](const Entry& e) {
+    const auto member = membership_.members().find(e.node);
+    return is_source(e) && (e.listed() ? membership_.is_up(e.node) : &e == last) &&
+           member != membership_.members().end() && member->second.record.status == MemberStatus::leaving;
+  });
+}
+
 bool Instances::temporary_lost() const {
   if (child_.spec->spec.kind->restart != Restart::temporary) return false;
   return std::none_of(child_.entries().begin(), child_.entries().end(),

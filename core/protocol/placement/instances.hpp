@@ -45,6 +45,9 @@ class Instances {
   /// Some other instance, on a living node or not, is of a later generation.
   bool outlive(const Generation& generation) const;
 
+  /// A node that is drained, or leaves, has an instance to give, or has just released the latest one.
+  bool comes_from_leaver() const;
+
   /// A temporary child is only started again where a node let it go, which may have left since.
   bool temporary_lost() const;
 

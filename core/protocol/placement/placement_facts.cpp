@@ -105,7 +105,7 @@ MissingFacts PlacementFacts::missing(const Child& child) const {
   f.settled = settled();
   if (!f.may_act || f.marked_failed || f.first_here || !f.settled) return f;  // the rest does not count
   f.replicated = roles_.replicated(child);
-  f.held = is_held(child, other) || events_.runs_out_of_sight(child);
+  f.held = is_held(child) || events_.runs_out_of_sight(child);
   if (!f.replicated && mutated(Mutation::starts_without_release)) other = nullptr;
   if (f.replicated || other != nullptr) f.holder = roles_.holder(child);
   f.role_goes_first = f.replicated && f.holder && roles_.hand_over(child) &&
@@ -153,11 +153,8 @@ bool PlacementFacts::is_gone_for_good(const Child& child) const {
   return !lost.empty() && std::ranges::all_of(lost, [this](NodeId node) { return is_given_up(node); });
 }
 
-bool PlacementFacts::is_held(const Child& child, const Entry* other) const {
-  if (!moves_held_ || child.value->placement == ctx_.self()) return false;
-  if (other == nullptr) return true;
-  const auto source = membership_.members().find(other->node);
-  return source == membership_.members().end() || source->second.record.status != MemberStatus::leaving;
+bool PlacementFacts::is_held(const Child& child) const {
+  return moves_held_ && child.value->placement != ctx_.self() && !instances(child).comes_from_leaver();
 }
 
 ForeignFacts PlacementFacts::foreign(const Child& child) const {
@@ -279,7 +276,7 @@ std::string PlacementFacts::why_waiting(const Child& child) const {
   if (!membership_.agreed()) return "the nodes do not agree on the membership yet";
   if (!settled()) return "this node does not know yet which children the other nodes run";
   const auto* other = instances(child).other_lister();
-  if (is_held(child, other)) return "redistribution is frozen";
+  if (is_held(child)) return "redistribution is frozen";
   if (events_.runs_out_of_sight(child)) return "a node outside this cluster has claimed it in the store";
   if (reservations_.contains(child.uid)) return "a generation is being reserved";
   if (other != nullptr) return "a handover was requested from " + std::string(other->node.name());

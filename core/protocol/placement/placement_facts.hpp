@@ -117,7 +117,7 @@ class PlacementFacts {
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
   ReplicaFacts replica(const Child& child, const LocalChild& local) const;
   bool is_checked(const Child& child) const;
-  bool is_held(const Child& child, const Entry* other) const;
+  bool is_held(const Child& child) const;
   bool is_given_up(NodeId lost) const;
   bool is_gone_for_good(const Child& child) const;
   bool heard_last_words(const Child& child) const;
