@@ -408,10 +408,12 @@ void Handover::list(std::vector<MoveInfo>& out) const {
 void Handover::tick() {
   if (ctx_.now < look_due_) return;
   look_due_ = kNever;
+  const bool leaves = membership_.status() == MemberStatus::leaving;
   std::vector<Uid> overdue;
   for (auto& [uid, out] : outgoing_) {
     PH_CHECK(out.phase <= Phase::committed && (out.merging || !out.merged));
-    if (out.phase == Phase::committed && ctx_.now >= out.kept_until) touch(uid);
+    const bool ends_retention = ctx_.now >= out.kept_until || (leaves && out.kept_until != kNever);
+    if (out.phase == Phase::committed && ends_retention) touch(uid);
     if (ctx_.now >= out.due) overdue.push_back(uid);
   }
   for (const auto& uid : overdue) on_overdue(uid, outgoing_.at(uid));

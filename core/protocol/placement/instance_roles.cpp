@@ -53,21 +53,26 @@ NodeId InstanceRoles::giver(const Child& child) const {
   return static_cast<std::size_t>(at) < givers.size() ? givers[static_cast<std::size_t>(at)] : NodeId();
 }
 
+/// A new owner that is to be active takes the active instance, so those two are no part of the other pairs.
 SourceFacts InstanceRoles::sources(const Child& child) const {
+  const auto* active = hand_over(child) ? instances(child).active_elsewhere() : nullptr;
+  if (active != nullptr && child.has_owner(active->node)) active = nullptr;
+  const Entry* promised = nullptr;
   SourceFacts f;
+  for (const auto owner : child.owners()) {
+    if (const auto* e = child.entry_of(owner); e != nullptr && e->listed()) continue;
+    if (active != nullptr && owner != ctx_.self() && wanted(child, owner) == Role::active)
+      promised = active;
+    else if (owner < ctx_.self())
+      ++f.rank;
+  }
   for (const auto& e : child.entries()) {
-    if (child.has_owner(e.node)) continue;
-    if (!e.listed() && e.reason == RunReason::move) ++f.handed_over;
-    if (!e.listed() || !membership_.is_up(e.node)) continue;
+    if (&e == promised || child.has_owner(e.node) || !e.listed() || !membership_.is_up(e.node)) continue;
     f.sources.push_back({e.node, e.runs()});
-    if (handover_.holds(child.uid, e.node) || (!f.chosen && moves_.has_asked(child.uid, e.node)))
-      f.chosen = e.node;
+    const bool may_send = !e.runs() && moves_.has_asked(child.uid, e.node);
+    if (handover_.holds(child.uid, e.node) || (may_send && !f.chosen)) f.chosen = e.node;
   }
   std::ranges::sort(f.sources, std::less(), &SourceFacts::Source::node);
-  for (const auto owner : child.owners()) {
-    const auto* e = child.entry_of(owner);
-    if (owner < ctx_.self() && (e == nullptr || !e->listed())) ++f.rank;
-  }
   return f;
 }
 

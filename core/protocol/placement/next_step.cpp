@@ -89,8 +89,8 @@ Step next_step(const MissingFacts& f) {
 
 NodeId source_of(const SourceFacts& f) {
   if (f.chosen) return f.chosen;
-  if (f.sources.empty() || f.rank >= f.sources.size() + f.handed_over) return {};
-  const auto& paired = f.sources[std::min(f.rank, f.sources.size() - 1)];
+  if (f.rank >= f.sources.size()) return {};
+  const auto& paired = f.sources[f.rank];
   const auto free = std::ranges::find_if(f.sources, &SourceFacts::Source::is_free);
   return paired.is_free || free == f.sources.end() ? paired.node : free->node;
 }

@@ -133,9 +133,8 @@ struct SourceFacts {
     bool is_free = true;  ///< it has not begun to hand its instance over
   };
   std::vector<Source> sources{};  ///< in order of name
-  NodeId chosen{};                ///< the source that has sent its state here, or has been asked for it
+  NodeId chosen{};                ///< the source that has sent its state here, or may be about to
   std::size_t rank = 0;           ///< of this node among the owners that lack an instance, by name
-  std::size_t handed_over = 0;    ///< former owners whose instance has moved; its new row may be missing here
 };
 /// The node whose state this node takes. No node: the child gets a further instance, from its args.
 NodeId source_of(const SourceFacts& f);

@@ -22,7 +22,9 @@ using namespace std::chrono_literals;
 struct Labelled : ph::Worker {
   static void handlers(ph::Handlers<Labelled>& /*h*/) {}
   std::string& state() { return label; }
+  bool may_move() const override { return !is_busy; }
   std::string label;
+  bool is_busy = false;
 };
 
 struct Setup {
@@ -125,6 +127,35 @@ TEST_CASE("replicas: a worker that retention keeps does not delay the replacemen
     cluster.run_for(10s);
     CHECK(cluster.labels(id).count("no worker") == 0);
   }
+}
+
+TEST_CASE("replicas: an instance that cannot move does not delay the replacement of a lost one") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    Replicas cluster({.seed = seed, .model = seed % 2 == 0 ? "active_active" : "active_passive"});
+    const auto id = cluster.ids.front();
+    const auto busy = cluster.owner_of(id);
+    cluster.worker_on<Labelled>(busy, id)->is_busy = true;
+    for (const auto* name : {"x", "y", "z"})
+      cluster.add_node(name, [](ph::HubConfig& config) { config.weight = 1000; });
+    cluster.run_for(10s);
+    auto others = cluster.runs_on(id);
+    REQUIRE(std::erase(others, busy) == 1);
+    REQUIRE(others.size() == 1);
+    cluster.crash(others.front());
+    CHECK(cluster.run_until([&] { return cluster.runs_on(id).size() == 2; }, 1s));
+  }
+}
+
+TEST_CASE("replicas: a node leaves at once, though retention keeps a worker on it") {
+  Replicas cluster({.retention = "1h"});
+  const auto id = cluster.ids.front();
+  const auto source = cluster.owners_of(id).back();
+  REQUIRE(cluster.migrate("a", id, cluster.nodes_without(id).back()));
+  cluster.run_for(1s);
+  const auto began = cluster.now();
+  CHECK(cluster.leave(source));
+  CHECK(cluster.now() < began + 1s);
 }
 
 TEST_CASE("replicas: no instance loses its state in random planned changes") {

@@ -249,11 +249,9 @@ TEST_CASE("next step: from which former owner a new owner takes a state") {
   CHECK(source_of({.sources = {{kB}, {c}}}) == kB);
   CHECK(source_of({.sources = {{kB}, {c}}, .rank = 1}) == c);
   CHECK(source_of({.sources = {{kB}, {c}}, .rank = 2}) == NodeId());
-  CHECK(source_of({.sources = {{kB}, {c}}, .rank = 2, .handed_over = 1}) == c);
   CHECK(source_of({.sources = {{kB, false}, {c}}}) == c);
   CHECK(source_of({.sources = {{kB, false}, {c, false}}}) == kB);
   CHECK(source_of({.sources = {{kB, false}, {c}}, .chosen = kB, .rank = 1}) == kB);
-  CHECK(source_of({.handed_over = 1}) == NodeId());
 }
 
 TEST_CASE("next step: a child that belongs elsewhere") {
