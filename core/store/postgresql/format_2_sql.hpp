@@ -325,14 +325,14 @@ BEGIN
   now_us := node_us;  -- call numbers follow the clocks of nodes */
   UPDATE processhub_counters SET value = least(highest, now_us) WHERE name = 'forgotten' AND value < least(highest, now_us);
   more := most IN (tombstones, n);
-  WHILE most_entries > 0 LOOP
-    SELECT number INTO dropped FROM processhub_entry_sets WHERE owner IS NULL LIMIT 1 FOR UPDATE SKIP LOCKED;
-    EXIT WHEN NOT FOUND;
+  -- One scan, because each new one would pass all sets that this transaction has deleted.
+  FOR dropped IN SELECT number FROM processhub_entry_sets WHERE owner IS NULL FOR UPDATE SKIP LOCKED LOOP
     DELETE FROM processhub_entries WHERE ctid = ANY(ARRAY(SELECT ctid FROM processhub_entries WHERE entry_set = dropped
       LIMIT most_entries));
     GET DIAGNOSTICS n = ROW_COUNT;
     IF n < most_entries THEN DELETE FROM processhub_entry_sets WHERE number = dropped; END IF;
     most_entries := most_entries - n - 1;
+    EXIT WHEN most_entries <= 0;
   END LOOP;
   more := more OR most_entries <= 0;
 END $$;

@@ -8,7 +8,7 @@
 namespace processhub::store {
 
 /// Raise it with every change of a function below. A node whose role owns them replaces a lower revision.
-inline constexpr int kPostgresqlRevision = 3;
+inline constexpr int kPostgresqlRevision = 4;
 
 /// Revision 3 has given these a last parameter with a default. Their earlier forms would make calls
 /// ambiguous.

@@ -164,7 +164,7 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
     count("poll: find reminders", {store::FindDue{all_partitions(), 0, "", kRequests}});
     count("poll: find strays", {store::FindReceivers{all_partitions(), "", kRequests, true}});
     count("poll: renew the lease", {store::KeepLease{node_.id, node_.lease}});
-    count("poll: purge", {store::Purge{0}});
+    purges();
     count("export: children", {store::Read{"other/", kRequests}});
     count("export: entities", {store::ListEntities{"other/", "", kRequests, true}});
     count("export: entries", {store::ListEntries{0, 0, "", kRequests}});
@@ -174,6 +174,19 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
           {store::Activate{node_.entity(id)}, store::ReadInbox{id}, store::ReadEntries{node_.entity(id)},
            node_.commit(id, 1), store::Release{node_.entity(id)}, node_.send("full"),
            store::Look{store::kLastNumber, node_.id}});
+  }
+
+  void purges() {
+    count("poll: purge", {store::Purge{0}});
+    constexpr const char* kDroppedTables = R"sql(
+WITH s AS (INSERT INTO processhub_entry_sets (of_entity) SELECT true FROM generate_series(1, {}) RETURNING number)
+INSERT INTO processhub_entries SELECT number, 1, '', '' FROM s)sql";
+    const auto pooled = server_.where() + kPooled;
+    server_.sql(fmt::format(kDroppedTables, kRequests), pooled);
+    last_ = counters();
+    count("poll: purge dropped tables", {store::Purge{0}});
+    CHECK(server_.sql("SELECT count(*) FROM processhub_entry_sets WHERE owner IS NULL", pooled) == "0\n");
+    last_ = counters();
   }
 
   void keys_and_views() {
@@ -234,6 +247,7 @@ void check_no_growth(const Costs& small, const Costs& large) {
     CHECK(before.trips == 1);
     CHECK(after.trips == 1);
     CHECK(after.read <= before.read * 5 / 4 + 2 * kRequests);
+    CHECK(after.read <= 20 * kRequests);  // a loop that passes its own earlier rows reads far more
     CHECK(after.pages <= before.pages * 2 + 20);
     CHECK(after.written <= before.written + 5);
     CHECK(after.wal <= before.wal * 3 / 2 + 16'384);
