@@ -172,7 +172,9 @@ Json NodeProgram::start_busy(const Json& command) {
     specs[i].id = busy_id(i);
     specs[i].type = "busy";
   }
-  return started(hub_->start_children(std::move(specs)), now_ns());
+  StartOptions options;
+  options.timeout = kRequestLimit;
+  return started(hub_->start_children(std::move(specs), options), now_ns());
 }
 
 /// {count, durable}: starts workers that keep what they are told, "d-0" … or "p-0" …
