@@ -138,7 +138,11 @@ Json NodeProgram::watch(const Json& command) {
   return Json::object();
 }
 
-Json NodeProgram::started(const Future<StartResult>& future, std::int64_t since) const {
+Json NodeProgram::start_all(std::vector<ChildSpec> specs) {
+  StartOptions options;
+  options.timeout = kRequestLimit;
+  const auto since = now_ns();
+  const auto future = hub_->start_children(std::move(specs), options);
   // Looked at in place: a copy of 100,000 answers would be measured as memory of the children.
   std::int64_t answered = 0;
   std::promise<std::string> problem;
@@ -159,10 +163,7 @@ Json NodeProgram::start(const Json& command) {
     specs.back().id = std::move(id);
     specs.back().type = "idle";
   }
-  StartOptions options;
-  options.timeout = kRequestLimit;
-  const auto since = now_ns();
-  return started(hub_->start_children(std::move(specs), options), since);
+  return start_all(std::move(specs));
 }
 
 /// {count}: starts workers that answer and count, "w-0" …
@@ -172,9 +173,7 @@ Json NodeProgram::start_busy(const Json& command) {
     specs[i].id = busy_id(i);
     specs[i].type = "busy";
   }
-  StartOptions options;
-  options.timeout = kRequestLimit;
-  return started(hub_->start_children(std::move(specs), options), now_ns());
+  return start_all(std::move(specs));
 }
 
 /// {count, durable}: starts workers that keep what they are told, "d-0" … or "p-0" …
@@ -185,9 +184,7 @@ Json NodeProgram::start_books(const Json& command) {
     specs[i].id = book_id(specs[i].durable, i);
     specs[i].type = "book";
   }
-  StartOptions options;
-  options.timeout = kRequestLimit;
-  return started(hub_->start_children(std::move(specs), options), now_ns());
+  return start_all(std::move(specs));
 }
 
 /// {count}: stops as many children in one call.

@@ -57,7 +57,7 @@ class NodeProgram {
   Json spread_calls(const Json& command);
   Json steady_calls(const Json& command);
 
-  Json started(const Future<StartResult>& future, std::int64_t since) const;
+  Json start_all(std::vector<ChildSpec> specs);
   NodeSlot& own_slot() const { return board_->nodes[slot_]; }
   void wait_handled(const NodeSlot& slot, std::uint64_t goal) const;
 
