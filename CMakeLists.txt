@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(processhub VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "A message bus on ZeroMQ with supervised workers")
+project(processhub VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "A message bus on ZeroMQ with supervised workers")
 
 option(PROCESSHUB_WERROR "Treat compiler warnings as errors" OFF)
 # For CI and contributors. The build folder remembers it.

@@ -51,7 +51,7 @@ struct PluginLayout {
 inline constexpr std::uint64_t kPluginMagic = 0x50485F504C554731;  ///< "PH_PLUG1"
 inline constexpr std::uint32_t kPluginAbi = 11;  ///< grows when PluginInfo or the meaning of a call changes
 inline constexpr char kPluginVersion[] =
-    "0.5.0";  ///< of this library; before 1.0 a minor version may change the interface
+    "0.6.0";  ///< of this library; before 1.0 a minor version may change the interface
 
 #define PROCESSHUB_DETAIL_TEXT_OF(x) #x
 #define PROCESSHUB_DETAIL_TEXT(x) PROCESSHUB_DETAIL_TEXT_OF(x)
