@@ -19,9 +19,10 @@ from typing import Any, Callable, Coroutine, Generator
 
 import zmq
 
-from processhub.client import (CALL_REPLY, CALL_REQUEST, CLOSED, IDLE_LIMIT, LONGEST_TIMEOUT, NAMED,
-                               PATIENCE_WITH_SWEEPS, RETRY_PAUSE, SWEEP, Client, _call_request, _call_result,
-                               _check_size, _pack_message, _raise_unless_retried, _refused, _reply_token)
+from processhub.call_frames import (LONGEST_TIMEOUT, NAMED, SWEEP, _call_request, _call_result, _pack_message,
+                                    _raise_unless_retried, _reply_token)
+from processhub.client import (CALL_REPLY, CALL_REQUEST, CLOSED, IDLE_LIMIT, PATIENCE_WITH_SWEEPS,
+                               RETRY_PAUSE, Client, _check_size, _refused)
 from processhub.errors import Error
 from processhub.keys import Key
 from processhub_session import DATA, QUIET, Broken, Session, unpack, with_key

@@ -16,90 +16,38 @@ import math
 import os
 import re
 import secrets
-import struct
 import time
 from typing import Any, Callable
 
 import msgpack
 import zmq
 
+from processhub.call_frames import NAMED as NAMED
+from processhub.call_frames import (SWEEP, _call_request, _call_result, _pack_message, _raise_unless_retried,
+                                    _reply_token)
 from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error, _code_name
-from processhub.keys import KEY_REUSED, KEY_UNSUPPORTED, Key
+from processhub.keys import Key
 from processhub.queries import FIND, Filter, Query, ViewPage
 from processhub.subscriptions import MOST_NUMBERS as MOST_NUMBERS  # noqa: F401
 from processhub.subscriptions import OnMissed, Subscriptions
 from processhub.subscriptions import TopicMessage as TopicMessage
 from processhub_session import CONTROL, DATA, QUIET, Broken, Route, Session, envelope, pack, unpack
 from processhub_session import matches as matches  # noqa: F401
-from processhub_session import PUBLISH_ID, confirmed_publication, with_key
+from processhub_session import confirmed_publication, with_key
 from processhub_session import to_datetime as to_datetime  # noqa: F401
 
 CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/reference/wire.md
-NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
 IDLE_LIMIT = 60.0  # a node forgets clients that it has not heard of for two minutes
 KEEP_ALIVE = 20.0  # between signs of life of one that only listens
 LISTEN_EVERY = 0.02  # while publications are queued; the node waits ten times as long for an acknowledgement
 PATIENCE_WITH_ONE = 1.0
-LONGEST_TIMEOUT = 365 * 24 * 3600.0
 PATIENCE_WITH_SWEEPS = 2.0
 RETRY_PAUSE = 0.01
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
 DROPS_EVERY = 1.0  # seconds between the counts of dropped publications that a node gets
 CLOSED = 'this client is closed, or this process was forked: create a new client in this process'
-
-_END_OF_REASON = ':\x1f '
-_KEY_REASONS = KEY_REUSED + _END_OF_REASON, KEY_UNSUPPORTED + _END_OF_REASON
-_call = struct.Struct('<BBBBIIQQ')
-_reply_token = struct.Struct('<2xQ')
-_number = struct.Struct('<QQQB')
-
-
-def _pack_message(body: Any) -> bytes:
-    """Nothing is a message without fields."""
-    return pack({} if body is None else body)
-
-
-def _call_request(has_store: bool, child: str, message: str, body: bytes, timeout: float, flags: int,
-                  token: int, name: tuple[int, int], lost: Error | None) -> bytes:
-    """`name`: the caller and call number by which a durable child deduplicates retries.
-    `lost`: the error of the previous attempt."""
-    to, sort, numbered = child.encode(errors='surrogateescape'), message.encode(), b''
-    timeout = min(max(timeout, 0), LONGEST_TIMEOUT)
-    if lost and not has_store:  # this node would take it for a new call
-        raise lost
-    if token and has_store and flags != SWEEP:
-        flags |= NUMBERED  # 5: sent before, and for a durable child only
-        numbered = _number.pack(*name, name[1], 5 if lost else 0)
-    head = _call.pack(_call.size + len(numbered), flags, 0, 0, len(to), len(sort), token, int(timeout * 1e6))
-    return head + numbered + to + sort + body
-
-
-def _call_result(reply: bytes, died: set[int]) -> bytes:
-    """Returns the answer, or raises its error and adds the node that the error names to `died`."""
-    size, code = reply[:2]
-    if not code:
-        return reply[size:]
-    if size > 10:
-        died.add(struct.unpack_from('<Q', reply, 10)[0])
-    reason, text = '', reply[size:].decode(errors='replace')
-    if (code > 127 and _END_OF_REASON in text) or text.startswith(_KEY_REASONS):
-        reason, text = text.split(_END_OF_REASON, 1)
-    raise Error(_code_name(code & 127), text, answered=code > 127, reason=reason)
-
-
-def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool,
-                          child: str) -> None:
-    if lost and error.delivered == 'no':  # this attempt was not; the one before may have been
-        raise lost from error
-    # A publication is also `unknown` if the store has refused some copies, and a retry would hide why.
-    retried = ('node_down',) if child.startswith(PUBLISH_ID) else ('node_down', 'unknown')
-    if error.answered or error.code not in retried or not has_store:
-        raise error
-    if len(died) > 1:
-        raise Error('unknown', 'two nodes were lost with the call in flight; the call may have '
-                               'crashed them, so it is not retried on a third node') from error
 
 
 def _check_size(session: Session, body: bytes) -> None:

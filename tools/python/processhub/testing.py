@@ -15,8 +15,8 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, Callable
 
 from processhub.activation import COROUTINE_WAITS, DEFERS_MOVE, HANDLER_WAITS, Environment
-from processhub.channel import LENGTH, Channel, decode_error, encode_error, frame, padded
-from processhub.context import CALLER_KINDS, CallerInfo, Duration, milliseconds
+from processhub.channel import LENGTH, Channel, decode_error, encode_error, padded
+from processhub.context import CallerInfo, Duration, milliseconds
 from processhub.encoding import decode, encoder
 from processhub.errors import Error
 from processhub.keys import Key, key_bytes
@@ -25,6 +25,7 @@ from processhub.steps import Steps
 from processhub.testing_records import Child, Letter, Object, Transaction, run_to_end, settle
 from processhub.testing_records import Crash as Crash
 from processhub.testing_records import Message as Message
+from processhub.testing_results import result_of
 from processhub.testing_store import Store
 from processhub.times import EPOCH
 from processhub.topics import MISSED, Missed, MissedFields, concerns, matches
@@ -419,29 +420,10 @@ class Node:
         """Answers the request that the host has just written."""
         child = self._current
         assert child is not None  # the host asks only during a step
-        request = self._frames[-1]
-        if request[0] == 'remind' and (not child.durable or request[1].startswith('ph.running/')):
+        result, takes_effect = result_of(self._frames[-1], child, self._types[child.type])
+        if not takes_effect:
             self._frames.pop()
-            why = "its name cannot begin with 'ph.running/'" if child.durable else 'the child is not durable'
-            return frame('result', encode_error(Error('invalid', why), False))
-        letter = child.object.letters.get(child.object.handler)
-        if request[0] == 'saved':
-            return self._result_of_saved(child, letter)
-        call_id = letter.call_id if letter and child.durable else ''
-        kind, name, user = letter.caller if letter else CallerInfo()
-        details = ['none', child.epoch, child.restarts, child.object.recovered, call_id,
-                   list(itertools.chain(*child.metadata.items())), CALLER_KINDS.index(kind), name, user]
-        return frame('result', None, self._encode(details))
-
-    def _result_of_saved(self, child: Child, letter: Letter | None) -> bytes:
-        saves_at_end = letter and (letter.is_sent or child.object.transaction)
-        if not (letter and saves_at_end and self._types[child.type].handlers[letter.name].is_coroutine):
-            return frame('result', None, self._encode(True))
-        _, _, for_blocking = self._frames.pop()
-        if for_blocking:
-            return frame('result', None, self._encode(False))
-        why = 'a transactional handler, or that of a sent message, saves nothing until it ends'
-        return frame('result', encode_error(Error('refused', why), False))
+        return result
 
     def _apply_frames(self, child: Child) -> None:
         frames, self._frames = self._frames, []
