@@ -25,10 +25,10 @@ class HarnessTest(OrderCases, unittest.TestCase):
     def wait_for(self, condition):
         self.assertTrue(condition())
 
-    def test_a_key_outlives_a_stop_and_expires(self):
+    def test_a_key_outlives_an_erase_and_expires(self):
         self.orders('ada')
         self.pay(5, 'k')
-        self.client.stop('o0')
+        self.client.erase('o0')
         self.orders('ada')
         self.assertEqual([self.pay(5, 'k'), self.pay(0)], [5, 0])
         self.client.advance(timedelta(hours=25))

@@ -110,7 +110,7 @@ class OrderCases:
         last = self.client.find('order', after=first.next, limit=2)
         self.assertEqual(([row.id for row in first.rows + last.rows], last.next), (['o0', 'o2', 'o3'], ''))
         self.client.call('o0', 'assign', [None])
-        self.client.stop('o2')
+        self.client.erase('o2')
         self.assertEqual(self.ids(), ['o3'])
 
     def test_another_version_of_the_dataclass_reads_a_row(self):

@@ -140,6 +140,9 @@ class SharedClient:
     def stop(self, *children: str, timeout: float = 10.0) -> Reply:
         return self._cluster.give('stop', *children, timeout=timeout)
 
+    def erase(self, *children: str, timeout: float = 10.0) -> Reply:
+        return self._cluster.give('erase', *children, timeout=timeout)
+
     async def subscribe(self, *patterns: str, timeout: float = 5.0,
                         on_missed: OnMissed | None = None) -> AsyncIterator[TopicMessage]:
         """What is published from now on, until this is closed. Threads use a processhub.Client for it.

@@ -1,4 +1,4 @@
-"""A client of a ProcessHub cluster: list, look up, start, stop, call, cast, send, find, publish, subscribe.
+"""A client of a ProcessHub cluster: list, start, stop, erase, call, cast, send, find, publish, subscribe.
 
     import processhub
     with processhub.Client(['tcp://127.0.0.1:7001', 'tcp://127.0.0.1:7101']) as client:
@@ -330,7 +330,21 @@ class Client:
         raise Error(cause.code, cause.text, answer)
 
     def stop(self, *children: str, timeout: float = 10.0) -> Any:
-        return self.request('stop', timeout + 0.5, ids=list(children), timeout_ms=int(timeout * 1000))
+        """Removes ordinary children. A durable child or entity keeps running, with the error `refused`."""
+        return self._remove('stop', children, timeout)
+
+    def erase(self, *children: str, timeout: float = 10.0) -> Any:
+        """Removes children and entities, and deletes their stored state."""
+        deadline = time.monotonic() + timeout
+        try:
+            return self._remove('erase', children, timeout)
+        except Error as error:  # ROLLS_WITH_0_5: such a node lacks the verb, and its `stop` erases
+            if error.code != 'invalid' or not error.text.startswith("there is no verb 'erase'"):
+                raise
+        return self._remove('stop', children, max(0.001, deadline - time.monotonic()))
+
+    def _remove(self, verb: str, children: tuple[str, ...], timeout: float) -> Any:
+        return self.request(verb, timeout + 0.5, ids=list(children), timeout_ms=int(timeout * 1000))
 
     # -- how
     def _call(self, child: str, message: str, body: bytes, timeout: float, flags: int = 0, token: int = 0,

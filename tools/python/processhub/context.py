@@ -231,11 +231,19 @@ class Context:
 
     # -- the end
     def finish(self) -> None:
-        """Ends normally after this handler. A permanent child starts again; any other is removed."""
-        self._activation.request('finish')
-        self._activation.skips_rest = True
+        """Ends normally after this handler. A permanent child starts again, and an entity becomes dormant.
+        Any other child ends as after stop_self()."""
+        self._end('finish')
 
     def stop_self(self) -> None:
-        """Removes the child after this handler, whatever its restart kind."""
-        self._activation.request('stop_self')
+        """Removes an ordinary child after this handler, whatever its restart kind. A durable worker becomes
+        `failed` and keeps its state; erase_self() removes it."""
+        self._end('stop_self')
+
+    def erase_self(self) -> None:
+        """Removes the child or entity after this handler, and deletes its stored state."""
+        self._end('stop_self', True)
+
+    def _end(self, *request: Any) -> None:
+        self._activation.request(*request)
         self._activation.skips_rest = True

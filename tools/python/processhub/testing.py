@@ -8,8 +8,6 @@ The workers run in the code of the real host. This module plays the node's side 
 """
 
 import functools
-import heapq
-import itertools
 from concurrent.futures import Future
 from datetime import datetime, timedelta, timezone
 from typing import Any, Callable
@@ -27,6 +25,7 @@ from processhub.testing_records import Crash as Crash
 from processhub.testing_records import Message as Message
 from processhub.testing_results import result_of
 from processhub.testing_store import Store
+from processhub.testing_time import VirtualTime
 from processhub.times import EPOCH
 from processhub.topics import MISSED, Missed, MissedFields, concerns, matches
 from processhub.topics import DurableSubscription as DurableSubscription
@@ -39,7 +38,7 @@ NOT_HELD = 'call', 'after', 'every', 'cancel', 'wake'  # the frames that take ef
 Crash.__module__ = Message.__module__ = __name__  # the names in tracebacks and pickles
 
 
-class Node:
+class Node(VirtualTime):
     """Runs children of the given classes. For one thread. Each method returns when no worker has anything to
     do at the current virtual time, and raises Crash if a worker raises an exception.
 
@@ -52,7 +51,8 @@ class Node:
     """
 
     def __init__(self, *classes: type, now: datetime = START) -> None:
-        self.now, self.caller = now, CallerInfo()
+        super().__init__(now)
+        self.caller = CallerInfo()
         self.casts: list[Message] = []
         self.sends: list[Message] = []
         self.broadcasts: list[Message] = []
@@ -66,8 +66,6 @@ class Node:
         self._children: dict[str, Child] = {}
         self._store = Store(self._types, self._children, lambda: self.now)
         self._mocks: dict[str, Callable[[str, Any], Any]] = {}
-        self._numbers = itertools.count(1)
-        self._events: list[tuple[datetime, int, Callable[[], Any]]] = []
         self._frames: list[list[Any]] = []  # of the current step
         self._current: Child | None = None
         environment = Environment(Channel(self._result, self._receive), 'test', lambda: self.now,
@@ -76,23 +74,33 @@ class Node:
 
     # -- children
     def start(self, child: str, type: str, args: Any = None, durable: bool = False, tag: str = '',
-              metadata: dict[str, str] | None = None) -> None:
+              metadata: dict[str, str] | None = None, *, restart: str = 'permanent') -> None:
+        """`restart` is 'permanent' or 'transient', and decides what follows `ctx.finish()`."""
+        if restart not in ('permanent', 'transient'):
+            raise Error('invalid', f"restart must be 'permanent' or 'transient', not {restart!r}")
         if child in self._children:
             raise Error('already_started', f"'{child}' is already running")
         if type not in self._types:
             raise Error('start_failed', f"unknown type '{type}'")
-        one = Child(child, type, self._encode(args), durable, tag, metadata or {}, Object(0, False))
+        one = Child(child, type, self._encode(args), durable, tag, metadata or {}, Object(0, False), restart)
         self._children[child] = one
         self._activate(one, 'first', None)
         self.advance(0)
 
     def stop(self, child: str) -> None:
+        if self._find(child).durable:
+            raise Error('refused', f"'{child}' is durable: erase deletes it with its stored state, and "
+                                   'restart recreates its worker')
+        self.erase(child)
+
+    def erase(self, child: str) -> None:
         self._remove(self._find(child), 'user')
         self.advance(0)
 
     def restart(self, child: str) -> None:
         """Recreates the worker without on_stop, as after the death of its host. Only a durable child keeps
-        its state and reminders. The message of an open transaction is handled again, unless it is a cast."""
+        its state and reminders. The message of an open transaction is handled again, unless it is a cast.
+        A failed child runs again."""
         one = self._find(child)
         if (transaction := one.object.transaction) and transaction.letter.call_id:
             one.object.answers.pop(transaction.step, None)
@@ -103,7 +111,7 @@ class Node:
     def move(self, child: str) -> bool:
         """Recreates the worker from its encoded state, as `hot_swap` does. Returns False, and does nothing,
         if may_move or a waiting coroutine defers the move."""
-        one = self._find(child)
+        one = self._running(child)
         self._step(one, 'may_move')
         if one.object.flags & (HANDLER_WAITS | COROUTINE_WAITS | DEFERS_MOVE):
             return False
@@ -116,7 +124,7 @@ class Node:
 
     def worker(self, child: str) -> Any:
         """The current object of a child."""
-        return self._steps.activations[self._find(child).object.key].worker
+        return self._steps.activations[self._running(child).object.key].worker
 
     def mock(self, child: str, answer: Callable[[str, Any], Any]) -> None:
         """Answers calls to this id with `answer(message, body)`, which may raise processhub.Error."""
@@ -167,29 +175,19 @@ class Node:
                 self._deliver(child.id, Letter(MISSED, self._encode(MissedFields.of(missed))))
         self.advance(0)
 
-    def advance(self, duration: Duration) -> None:
-        """Passes virtual time, and runs the timers, reminders and timeouts that become due."""
-        self._run_until(self.now + timedelta(milliseconds=milliseconds(duration)))
-
-    def _run_until(self, end: datetime) -> None:
-        while self._events and self._events[0][0] <= end:
-            self.now, _, action = heapq.heappop(self._events)
-            action()
-        self.now = end
-
-    def _schedule(self, delay: float, action: Callable[..., Any], *arguments: Any) -> None:
-        """`delay` is in milliseconds."""
-        due = self.now + timedelta(milliseconds=max(delay, 0))
-        bound: Callable[[], Any] = functools.partial(action, *arguments)
-        heapq.heappush(self._events, (due, next(self._numbers), bound))
-
     # -- the life of a child
     def _find(self, child: str) -> Child:
         if child not in self._children:
             raise Error('no_such_child', f"no child has the id '{child}'")
         return self._children[child]
 
+    def _running(self, child: str) -> Child:
+        if failure := self._find(child).failure:
+            raise Error('stopped', failure)
+        return self._children[child]
+
     def _activate(self, child: Child, reason: str, state: bytes | None) -> None:
+        child.failure = ''
         child.object = Object(next(self._numbers), recovered=child.stored is not None)
         try:
             self._step(child, 'create', child.id, child.type, child.args, child.object.recovered,
@@ -197,14 +195,14 @@ class Node:
             if state is not None:
                 self._step(child, 'load', state)
             self._commit(child, 'start', reason)
-        except Crash:
-            self._remove(child, None)
+        except Crash as crash:
+            self._remove(child, None) if child.stored is None else self._fail(child, str(crash))
             raise
         self._schedule(0, self._drain, child)
 
     def _deactivate(self, child: Child, reason: str | None) -> None:
         try:
-            if reason:
+            if reason and not child.failure:
                 self._step(child, 'stop', reason)
                 self._apply_frames(child)
         finally:
@@ -224,6 +222,14 @@ class Node:
         while child.mailbox:
             settle(child.mailbox.popleft().answer, Error('stopped', f"'{child.id}' has stopped"))
         self._deactivate(child, stop_reason)
+
+    def _fail(self, child: Child, why: str) -> None:
+        """The stored state, the sent messages and the reminders stay."""
+        child.failure = why
+        for letter in [one for one in child.mailbox if not one.is_stored()]:
+            child.mailbox.remove(letter)
+            settle(letter.answer, Error('stopped', why))
+        self._deactivate(child, None)
 
     # -- steps
     def _step(self, child: Child, kind: str, *elements: Any, number: int = 0) -> bytes:
@@ -279,12 +285,22 @@ class Node:
             self._schedule(0, self._drain, child)
 
     def _end(self, child: Child, target: Object) -> None:
-        if child.object is target:
-            self._restart(child, 'user') if target.ending == 'finish' else self._remove(child, 'user')
+        if child.object is not target:
+            return
+        if target.ending == 'finish' and child.restart == 'permanent':
+            return self._restart(child, 'user')
+        if target.ending == 'erase_self' or not child.durable:
+            return self._remove(child, 'user')
+        try:
+            self._commit(child, 'stop', 'user')
+        finally:
+            self._fail(child, f"'{child.id}' is durable and has called {target.ending}, so it is failed and "
+                              'keeps its state; to delete both, call erase_self instead')
 
     def _drain(self, child: Child) -> None:
         target = child.object
-        if target.exclusive_step or target.transaction or target.ending or not (letter := child.take()):
+        is_held = target.exclusive_step or target.transaction or target.ending or child.failure
+        if is_held or not (letter := child.take()):
             return
         number, handler = next(self._numbers), self._types[child.type].handlers.get(letter.name)
         if letter.answer:
@@ -326,7 +342,7 @@ class Node:
             self._schedule(0, self._turn, child, target, *step)
 
     def _retry(self, child: Child, letter: Letter) -> None:
-        if not letter.is_sent and letter.reminder is None:
+        if not letter.is_stored():
             return
         if letter.failures == len(RETRY_DELAYS):
             return self.dead_letters.append(Message(child.id, letter.name, decode(letter.body)))
@@ -355,6 +371,8 @@ class Node:
     def _deliver(self, to: str, letter: Letter, key: bytes = b'') -> None:
         if not (child := self._children.get(to)):
             return settle(letter.answer, Error('no_such_child', f"no child has the id '{to}'"))
+        if child.failure and not letter.is_stored():
+            return settle(letter.answer, Error('stopped', child.failure))
         try:
             if admitted := self._store.admit(child, letter, key):
                 child.mailbox.append(admitted)
@@ -475,8 +493,8 @@ class Node:
                 target.patterns.add(pattern)
             case ['unsubscribe', pattern]:
                 target.patterns.discard(pattern)
-            case ['finish' | 'stop_self' as kind]:
-                target.ending = kind
+            case ['finish' | 'stop_self' as kind, *erase]:
+                target.ending = 'erase_self' if any(erase) else kind
                 self._schedule(0, self._end, child, target)
             case ['wake', _]:
                 self._schedule(0, self._turn, child, target, 'resume')

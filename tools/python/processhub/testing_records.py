@@ -44,6 +44,9 @@ class Letter(NamedTuple):
     failures: int = 0
     caller: CallerInfo = CallerInfo()
 
+    def is_stored(self) -> bool:
+        return self.is_sent or self.reminder is not None
+
 
 @dataclasses.dataclass
 class Transaction:
@@ -69,7 +72,7 @@ class Object:
     handler: int = 0  # the step of the message to which the running code belongs
     transaction: Transaction | None = None
     exclusive_step: int = 0  # of the exclusive handler that has not answered yet
-    ending: str = ''  # 'finish' or 'stop_self'
+    ending: str = ''  # 'finish', 'stop_self' or 'erase_self'
     answers: 'dict[int, Future[Any]]' = dataclasses.field(default_factory=dict)
     timers: set[int] = dataclasses.field(default_factory=set)
     patterns: set[str] = dataclasses.field(default_factory=set)
@@ -99,6 +102,8 @@ class Child:
     tag: str
     metadata: dict[str, str]
     object: Object
+    restart: str  # 'permanent' or 'transient'
+    failure: str = ''  # why the child is `failed`; it then has no worker
     epoch: int = 1
     restarts: int = 0
     stored: bytes | None = None
