@@ -7,10 +7,11 @@ from datetime import datetime, timezone
 from decimal import Decimal
 from random import Random
 from typing import Any, Literal, NamedTuple, Union, get_args, get_origin
+from unittest import mock
 
 from msgpack import packb, unpackb
 
-from state_generator import LEAVES, Mixed, Point, Rank, Rights, Status, some_hint, some_value
+from state_generator import COLLECTIONS, LEAVES, Mixed, Point, Rank, Rights, Status, some_hint, some_value
 from state_support import Keeper, reloaded, typed
 from processhub.binding import Readers
 from processhub.encoding import decode, encoder
@@ -123,7 +124,13 @@ class ConversionTest(unittest.TestCase):
             except (TypeError, ValueError):
                 continue
             with self.subTest(seed=seed, hint=hint, value=value):
-                Keeper(hint).load(released)
+                try:
+                    Keeper(hint).load(released)
+                except ValueError as doubt:  # a list in place of the dataclass, with values of other types
+                    self.assertIn('ph_by_position', str(doubt))
+                    self.assertIsInstance(value, COLLECTIONS)
+                    with mock.patch.object(hint, 'ph_by_position', True, create=True):
+                        Keeper(hint).load(released)
                 keeper = Keeper(list[hint], [value])
                 changed = typed(Keeper(list[hint]).load(keeper.save())) != typed([value])
                 self.assertTrue(keeper.type.warnings or not changed)

@@ -157,13 +157,6 @@ class ChangedClassTest(unittest.TestCase):
             for value in {'value': item}, {'value': item, 'vote': item}:
                 self.assertEqual(Keeper(wrapper(hint)).load(packb(value)).value, value)
 
-    def test_a_map_that_fits_both_readings_is_the_struct_with_a_warning(self):
-        keeper = Keeper(wrapper(dict))
-        self.assertEqual(keeper.load(packb({'value': {'ada': 1}, 'visits': None})).value, {'ada': 1})
-        self.assertEqual(keeper.type.warnings, [])
-        self.assertEqual(keeper.load(packb({'value': {'ada': 1}, 'visits': 0, 'vote': 2})).value, {'ada': 1})
-        self.assertIn('though it may be a bare value', keeper.type.warnings[0])
-
     def test_the_class_of_the_bare_value_refuses_the_struct(self):
         cls = wrapper(dict[str, int])
         for state in cls({'hamlet': 5}), make_dataclass('Subclass', [], bases=(cls,))({'hamlet': 5}):
@@ -218,17 +211,3 @@ class ChangedClassTest(unittest.TestCase):
             keeper = Keeper(make_dataclass('State', [('total', int, 7)], namespace={'ph_dropped': dropped}))
             keeper.load(packb(stored))
             self.assertEqual(unpackb(keeper.save()), {'total': 7})
-
-    def test_fields_that_look_renamed_cause_one_warning(self):
-        keeper = Keeper(Order)
-        keeper.load(packb({'lines': [line('a', note='A')], 'by_name': {}, 'paid': 0}))
-        self.assertEqual(keeper.type.warnings, [])
-        keeper.load(packb({'lines': [{'sku': sku, 'amount': 2} for sku in 'ab']}))
-        self.assertEqual(len(keeper.type.warnings), 1)
-        self.assertIn("unknown field 'amount' and lacks 'count'", keeper.type.warnings[0])
-
-    def test_a_bare_list_is_loaded_with_a_warning_unless_elements_would_be_lost(self):
-        keeper = Keeper(Line)
-        self.assertRaisesRegex(ValueError, 'declare ph_bare_value', keeper.load, packb(['a', 2, 3]))
-        self.assertEqual(keeper.load(packb(['a', 2])), Line('a', 2))
-        self.assertIn('the stored state is a list', keeper.type.warnings[0])

@@ -10,10 +10,12 @@ from typing import Any, Iterator
 from processhub.binding import Misfit
 from processhub.encoding import NIL, decode
 from processhub.restoring import Snapshot, assign
-from processhub.state_codecs import StateCodecs, allows_none
+from processhub.state_codecs import StateCodecs
 from processhub.state_conversions import ConvertingCodecs, changes
+from processhub.state_declarations import Doubt
+from processhub.state_findings import Findings, UnknownFields
 from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
-from processhub.state_records import UnknownFields
+from processhub.state_shapes import allows_none, has_type, is_stored_by_fields
 from processhub.state_versions import RootClass, is_wide
 from processhub.unknown_fields import complete
 
@@ -39,8 +41,8 @@ class StateType:
         self.warnings: list[str] = []
         self._warned: set[Any] = set()
         self._root_classes: dict[Any, RootClass] = {}
-        self.class_name, self.codecs = class_name, StateCodecs(self.warn, {})
-        self.converting = ConvertingCodecs(self.warn, self.codecs.unknown)
+        self.class_name, self.findings = class_name, Findings(self.warn, self._fits)
+        self.codecs, self.converting = StateCodecs(self.findings), ConvertingCodecs(self.findings)
         self.annotation = annotation
         self.has_converted = self.has_warned_of_no_state = False
         self.allows_none = annotation is not None and allows_none(annotation)
@@ -52,12 +54,15 @@ class StateType:
 
     def root_class(self, cls: Any) -> RootClass:
         if cls not in self._root_classes:
-            self._root_classes[cls] = RootClass(cls, self.warn, self._reads)
+            self._root_classes[cls] = RootClass(cls, self._reads, self._fits)
         return self._root_classes[cls]
+
+    def _fits(self, form: Any, hint: Any) -> bool:
+        return has_type(form, hint) and self._reads(form, hint)
 
     def _reads(self, form: Any, hint: Any) -> bool:
         for codecs in self.codecs, self.converting:
-            with contextlib.suppress(Misfit, TypeError):
+            with contextlib.suppress(Misfit, TypeError), self.findings.trial():
                 codecs.of(hint).read(copy.deepcopy(form))  # a constructor may change what it gets
                 return True
         return False
@@ -81,7 +86,7 @@ class State:
                                       shared.converting.of_initial(self._initial))
         self._root = shared.root_class(codecs[0].cls)
         self._codec, self._converting = map(self._root.marking, codecs)
-        self._unknown = shared.codecs.unknown
+        self._unknown = shared.findings.unknown
         self._newer: tuple[Any, Any] | None = None  # the last form, with and without unknown fields
         self._loaded: UnknownFields = {}  # the objects that had them
 
@@ -185,13 +190,19 @@ class State:
         form = self._root.fit(data)
         try:
             state = self._codec.read(form)
+        except Doubt:
+            if isinstance(form, dict):
+                self._check(data, form, None)  # its advice is better for a map that has none of the fields
+            raise
         except (Misfit, TypeError) as error:  # TypeError: a key is not hashable
             try:
                 state = self._converting.read(self._root.fit(data))  # release 0.2 ignored some hints
-            except Misfit:
+            except Misfit as other:
                 if not isinstance(form, (list, tuple)):
                     self._check(data, form, None)
-                raise error from None
+                elif self._root.is_bare_list(form) and isinstance(error, Misfit):
+                    error.why += '; if the whole stored list belongs in one field, declare ph_bare_value'
+                raise (other if isinstance(other, Doubt) else error) from None
         self._check(data, form, state)
         return state
 
@@ -199,6 +210,8 @@ class State:
         if not is_wide(data):
             self._root.refuse_later_struct(form, state, self._shared.annotation or self._initial)
         self._root.check(form, state)
+        if type(form) is list and is_stored_by_fields(type(state)):  # it may be an alternative of a union
+            self._shared.root_class(type(state)).check(form, state)
 
     def _pack_loaded(self, state: Any) -> bytes:
         try:

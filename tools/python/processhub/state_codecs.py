@@ -19,10 +19,12 @@ from processhub.binding import (MAPPINGS, Misfit, Reader, Readers, _by_label, _c
                                 unsupported)
 from processhub.custom_types import Codec, codec_of, is_array_hint
 from processhub.encoding import _hashable
+from processhub.state_declarations import Doubt, renamed_fields
+from processhub.state_findings import Findings
 from processhub.state_forms import PLAIN, SCALARS, Converted, Key, StateCodec, Writer
-from processhub.state_records import Family, Record, UnknownFields
+from processhub.state_records import Family, Record
+from processhub.state_shapes import alternatives, is_stored_by_fields
 from processhub.state_unions import Union
-from processhub.state_versions import is_stored_by_fields
 from processhub.times import _encode_time
 
 
@@ -59,7 +61,24 @@ def _tuples_as_lists(value: Any) -> Any:
     return list(map(_tuples_as_lists, value)) if type(value) is tuple else value
 
 
-def _set(cls: type, element: StateCodec, is_unhinted: bool) -> StateCodec:
+def _unmerged(read: Reader, read_key: Reader, findings: Findings) -> Reader:
+    """For a set or a dict. Refuses keys that differ only in fields which their class does not have."""
+    def read_all(form: Any) -> Any:
+        result = read(form)
+        if len(result) < len(form) and not findings.is_trial and _by_label(form) is None:
+            before = len(findings.unknown)
+            for key in form:
+                read_key(key)
+            for owner, fields in list(findings.unknown.values())[before:]:
+                raise Doubt(f'some stored {type(owner).__name__} keys or set elements differ only in unknown '
+                            f'fields, such as {_quote(next(iter(fields)))}; the state is kept. Run the '
+                            'version that has these fields, or name them in ph_dropped to merge the keys')
+        return result
+
+    return read_all
+
+
+def _set(cls: type, element: StateCodec, is_unhinted: bool, findings: Findings) -> StateCodec:
     def read_element(form: Any) -> Any:
         value = element.read(form)
         try:
@@ -69,7 +88,7 @@ def _set(cls: type, element: StateCodec, is_unhinted: bool) -> StateCodec:
         return value
 
     return _codec(cls, _write_elements(_tuples_as_lists if is_unhinted else element.write),
-                  _collection(cls, read_element), (set, frozenset))
+                  _unmerged(_collection(cls, read_element), read_element, findings), (set, frozenset))
 
 
 def _deque(element: StateCodec) -> StateCodec:
@@ -93,7 +112,7 @@ def _fixed_tuple(elements: list[StateCodec]) -> StateCodec:
                   (tuple,))
 
 
-def _dict(cls: type, key: StateCodec, item: StateCodec) -> StateCodec:
+def _dict(cls: type, key: StateCodec, item: StateCodec, findings: Findings) -> StateCodec:
     write_key, write_item, has_plain_keys = key.write, item.write, key is PLAIN
 
     def write(value: Any) -> Any:
@@ -108,7 +127,8 @@ def _dict(cls: type, key: StateCodec, item: StateCodec) -> StateCodec:
 
     copy = _unchanged if cls is dict else lambda value: dict(value.items())
     return _codec(cls, copy if has_plain_keys and item is PLAIN else write,
-                  _mapping(cls, key.read, item.read), (dict,) if cls is dict else ())
+                  _unmerged(_mapping(cls, key.read, item.read), key.read, findings),
+                  (dict,) if cls is dict else ())
 
 
 def _typed_dict(fields: dict[str, StateCodec]) -> StateCodec:
@@ -208,8 +228,8 @@ def _or_longer_list(codec: StateCodec, length: int) -> StateCodec:
 class StateCodecs:
     """The compiled hints of one worker type. For one thread. Raises TypeError for an unsupported hint."""
 
-    def __init__(self, warn: Callable[..., None], unknown: UnknownFields) -> None:
-        self._warn, self.unknown = warn, unknown
+    def __init__(self, findings: Findings) -> None:
+        self._findings = findings
         self._records: dict[type, Record] = {}
         self._classes: dict[type, StateCodec] = {}
         self._readers = Readers()
@@ -236,13 +256,15 @@ class StateCodecs:
             return self._classes.get(cls) or self._of_class(cls)
         if cls in MAPPINGS:
             key, item = map(self.of, key_and_item(arguments))
-            return _dict(MAPPINGS[cls], self._as_key(key), item)
+            return _dict(MAPPINGS[cls], self._as_key(key), item, self._findings)
         if cls in (list, tuple, set, frozenset, deque, collections.abc.Sequence):
             return self._of_collection(cls, arguments)
         raise unsupported(hint)
 
     def of_initial(self, cls: Any) -> StateCodec:
         """For a state without an annotation, by the class of the constructor's state."""
+        if is_named_tuple(cls):
+            renamed_fields(cls)  # its TypeError must not pass for an unsupported hint
         try:
             if is_named_tuple(cls):
                 return _or_longer_list(self.of(cls), len(cls._fields))
@@ -250,7 +272,7 @@ class StateCodecs:
         except (TypeError, NameError) as error:
             if not is_named_tuple(cls):  # release 0.2 ignored the hints of a named tuple
                 raise
-            self._warn(f'state has the type {cls.__name__}, but will be loaded as list: {error}')
+            self._findings.warn(f'state has the type {cls.__name__}, but will be loaded as list: {error}')
             return PLAIN
 
     def _as_key(self, codec: StateCodec) -> StateCodec:
@@ -263,7 +285,7 @@ class StateCodecs:
         hint = arguments[0] if arguments else Any
         element = self.of(hint)
         if cls in (set, frozenset):
-            return _set(cls, self._as_key(element), is_unhinted=hint in (Any, object))
+            return _set(cls, self._as_key(element), hint in (Any, object), self._findings)
         if cls is deque:
             return _deque(element)
         write = _write_elements(element.write)
@@ -273,14 +295,14 @@ class StateCodecs:
                       (list,) if cls is list else (list, tuple))
 
     def _of_union(self, hint: Any) -> StateCodec:
-        hints = [one for one in dict.fromkeys(_alternatives(hint)) if one is not NoneType]
+        hints = [one for one in dict.fromkeys(alternatives(hint)) if one is not NoneType]
         codecs = [self.of(one) for one in hints]
         if all(one is PLAIN for one in codecs):
             return PLAIN
         if len(codecs) == 1:
             return codecs[0]
         classes = [one for one in hints if is_stored_by_fields(one)]
-        return Union(hints, codecs, self._readers, Family(classes, self._record)).codec()
+        return Union(hints, codecs, self._readers, Family(classes, self._record), self._findings).codec()
 
     def _of_class(self, cls: type) -> StateCodec:
         if is_typed_dict(cls):
@@ -294,7 +316,7 @@ class StateCodecs:
 
     def _record(self, cls: type) -> Record:
         if cls not in self._records:
-            self._records[cls] = record = Record(cls, self.unknown, self._warn)  # its fields may contain it
+            self._records[cls] = record = Record(cls, self._findings)  # its fields may contain it
             record.set_fields(self._of_fields(record.hints))
         return self._records[cls]
 
@@ -308,18 +330,3 @@ class StateCodecs:
                 self._classes.clear()
                 raise TypeError(f"field '{name}': {error}") from None
         return fields
-
-
-def _alternatives(hint: Any) -> list[Any]:
-    """A member of an enum in a Literal stands for its class."""
-    origin, arguments = typing.get_origin(hint), typing.get_args(hint)
-    if origin is typing.Literal:
-        return [type(one) if one is None or type(one) not in SCALARS else typing.Literal[one]
-                for one in arguments]
-    if origin in (typing.Union, UnionType):
-        return [one for argument in arguments for one in _alternatives(argument)]
-    return [hint]
-
-
-def allows_none(hint: Any) -> bool:
-    return any(one in (NoneType, Any, object) for one in _alternatives(hint))

@@ -11,6 +11,7 @@ from processhub.binding import Misfit, _by_label, _quote, is_named_tuple
 from processhub.custom_types import codec_of, is_array_class
 from processhub.encoding import _field_names, _sorted, decode
 from processhub.state_codecs import StateCodecs
+from processhub.state_declarations import Doubt
 from processhub.state_forms import PACK_ERRORS, PLAIN, SCALARS, TAG, Converted, StateCodec, packers
 from processhub.state_records import Record
 
@@ -65,6 +66,8 @@ def _or_plain(codec: StateCodec, fields: tuple[str, ...] = ()) -> StateCodec:
     def read(form: Any) -> Any:
         try:
             return codec.read(form)
+        except Doubt:
+            raise
         except (Misfit, TypeError):  # TypeError: a key is not hashable
             if (form if isinstance(form, dict) else _by_label(form) or {}).keys() & {TAG, *fields}:
                 raise

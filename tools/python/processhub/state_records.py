@@ -8,19 +8,17 @@ from typing import Any, Callable, Iterator
 
 from processhub.binding import Misfit, _by_label, _expected, _quote, fields_of, is_named_tuple, signature_of
 from processhub.encoding import decode
+from processhub.state_declarations import Doubt, dropped_fields, renamed_fields, with_present_names
+from processhub.state_findings import Findings
 from processhub.state_forms import PLAIN, TAG, StateCodec, pack, tagged
-from processhub.state_versions import MARK, dropped_fields
-
-# By the id of a loaded object: the object, which keeps the id in use, and the stored fields that its class
-# does not have. Readers add entries, and writers append these fields.
-UnknownFields = dict[int, tuple[Any, dict[Any, Any]]]
+from processhub.state_versions import MARK
 
 
 class Record:
     """The writer and reader of exactly one class."""
 
-    def __init__(self, cls: Any, unknown: UnknownFields, warn: Callable[..., None]) -> None:
-        self.cls, self._unknown, self._warn = cls, unknown, warn
+    def __init__(self, cls: Any, findings: Findings) -> None:
+        self.cls, self._findings, self._unknown, self._warn = cls, findings, findings.unknown, findings.warn
         self.hints, self._required = fields_of(cls)
         self._names, self._are_fields = tuple(self.hints), frozenset(self.hints).issuperset
         self._is_tuple, self._has_post_init = is_named_tuple(cls), hasattr(cls, '__post_init__')
@@ -31,6 +29,7 @@ class Record:
         self._checks_attributes = cls.__dictoffset__ and not (self._has_post_init and self.can_construct)
         self._has_reported_constructor = False
         self._skipped = dropped_fields(cls) | {TAG, MARK}
+        self._has_renamed = bool(renamed_fields(cls))
         self._hinted: dict[str, StateCodec] = {}
         self._writers: list[tuple[str, Callable[[Any], Any]]] = []
 
@@ -74,10 +73,13 @@ class Record:
             if type(form) not in (list, tuple):
                 raise _expected('a map or a list of fields', form)
             stored = dict(zip(self._names, form))
-        for name in self._required:
-            if name not in stored:
-                raise Misfit('is missing').inside(f'.{name}')
+        elif self._has_renamed:
+            stored = with_present_names(stored, self.cls)
         values = {name: stored[name] for name in self._names if name in stored}
+        unknown = {} if len(values) == len(stored) else {
+            key: stored[key] for key in stored if key not in values and key not in self._skipped}
+        if len(values) < len(self._names):
+            self._check_missing([name for name in self._names if name not in values], unknown)
         for name in self._hinted:
             if name in values:
                 values[name] = self._read_field(name, values[name])
@@ -85,19 +87,29 @@ class Record:
             result = self.cls._make(map({**self.cls._field_defaults, **values}.get, self._names))
         else:
             result = self._construct(values)
-        if len(values) < len(stored):
-            unknown = {key: stored[key] for key in stored if key not in values and key not in self._skipped}
-            if unknown:
-                self._unknown[id(result)] = result, unknown
-                self._report_renaming(next(iter(unknown)), values)
+        if unknown:
+            self._unknown[id(result)] = result, unknown
         return result
 
-    def _report_renaming(self, unknown: Any, values: dict[str, Any]) -> None:
-        missing = [name for name in self._names if name not in values]
-        if missing:
-            self._warn(f"a stored {self.cls.__name__} has the unknown field {_quote(unknown)} and lacks "
-                       f"'{missing[0]}', which starts from its default; if the field was renamed, keep both "
-                       'and copy it in on_start, or else name it in ph_dropped', (self.cls, 'renamed'))
+    def _check_missing(self, missing: list[str], unknown: dict[Any, Any]) -> None:
+        """A field without a default is no Doubt: the form may be meant for another reader."""
+        for name in missing:
+            if name in self._required:
+                former = self._former_name(name, unknown)
+                cure = f'; if it was renamed, declare ph_renamed = { {former: name}!r}' if former else ''
+                raise Misfit(f'is missing{cure}').inside(f'.{name}')
+        for name in missing:
+            if former := self._former_name(name, unknown):
+                raise Doubt(f"a stored {self.cls.__name__} has the unknown field {former!r} and lacks "
+                            f"'{name}'; it is kept. If the field was renamed, declare ph_renamed = "
+                            f'{ {former: name}!r}; if it was deleted, name {former!r} in ph_dropped')
+
+    def _former_name(self, name: str, unknown: dict[Any, Any]) -> str | None:
+        """An unknown field whose value fits this one."""
+        if self._findings.is_trial:
+            return None
+        return next((key for key, form in unknown.items()
+                     if type(key) is str and self._findings.fits(form, self.hints[name])), None)
 
     def _read_field(self, name: str, form: Any) -> Any:
         try:

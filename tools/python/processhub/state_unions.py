@@ -11,6 +11,8 @@ from typing import Any
 
 from processhub.binding import Misfit, Reader, Readers, _expected, _quote
 from processhub.encoding import decode
+from processhub.state_declarations import Doubt
+from processhub.state_findings import Findings
 from processhub.state_forms import PLAIN, SCALARS, TAG, VALUE, StateCodec, is_exact, pack
 from processhub.state_records import Family
 
@@ -29,6 +31,8 @@ def _name(hint: Any) -> str:
 def _fits(read: Reader, form: Any) -> bool:
     try:
         read(form)
+    except Doubt:  # reading it again will raise it
+        return True
     except (Misfit, TypeError):  # TypeError: the constructor needs an InitVar
         return False
     return True
@@ -37,7 +41,9 @@ def _fits(read: Reader, form: Any) -> bool:
 class Union:
     """A union with at least two alternatives besides None. `family` has its record classes."""
 
-    def __init__(self, hints: list[Any], codecs: list[StateCodec], readers: Readers, family: Family) -> None:
+    def __init__(self, hints: list[Any], codecs: list[StateCodec], readers: Readers, family: Family,
+                 findings: Findings) -> None:
+        self._findings = findings
         self._family, self._description = family, ' or '.join(map(_name, hints))
         self._strict = [(readers.of(hint), codec) for hint, codec in zip(hints, codecs)]
         self._scalars = {type(None), *(hint for hint in hints if hint in SCALARS)}
@@ -112,9 +118,10 @@ class Union:
         for read, codec in self._strict:
             if _fits(read, form):
                 return codec
-        for codec in self._hinted:  # the form has unknown fields, or contradicts a scalar hint
-            if _fits(codec.read, form):
-                return codec
+        with self._findings.trial():
+            for codec in self._hinted:  # the form has unknown fields, or contradicts a scalar hint
+                if _fits(codec.read, form):
+                    return codec
         if PLAIN in self._tags:
             return PLAIN
         raise _expected(self._description, form)
