@@ -1,4 +1,4 @@
-"""A state that release 0.2 saved and loaded is accepted, with a warning if a load changes it."""
+"""A state that release 0.2 saved and loaded still loads. A save warns if a load changes its types."""
 
 import dataclasses
 import unittest
@@ -12,7 +12,7 @@ from unittest import mock
 from msgpack import packb, unpackb
 
 from state_generator import COLLECTIONS, LEAVES, Mixed, Point, Rank, Rights, Status, some_hint, some_value
-from state_support import Keeper, reloaded, typed
+from state_support import Keeper, loses_content, reloaded, typed
 from processhub.binding import Readers
 from processhub.encoding import decode, encoder
 
@@ -46,10 +46,7 @@ class ConversionTest(unittest.TestCase):
                 (Any, {1}, [1], 'as list'),
                 (Bill, {}, Bill(), 'as Bill'),
                 (dict, Refund(), {'status': 'open'}, 'as dict'),
-                (dict[Rank, int], {1: 1}, {Rank.LOW: 1}, 'state[1] has the type int'),
-                (set[int], [1, 1], {1}, 'without some of its content'),
-                (dict[Mixed, int], {1: 1, Mixed.ONE: 2}, {Mixed.ONE: 2}, 'without some of its content'),
-                (Refund, Bill(), Refund(Status.OPEN), 'without some of its content')]:
+                (dict[Rank, int], {1: 1}, {Rank.LOW: 1}, 'state[1] has the type int')]:
             with self.subTest(hint=hint, value=value):
                 keeper = Keeper(hint, value)
                 self.assertEqual(typed(Keeper(hint).load(keeper.save())), typed(loaded))
@@ -132,6 +129,9 @@ class ConversionTest(unittest.TestCase):
                     with mock.patch.object(hint, 'ph_by_position', True, create=True):
                         Keeper(hint).load(released)
                 keeper = Keeper(list[hint], [value])
+                if loses_content(list[hint], [value]):
+                    self.assertRaises(ValueError, keeper.save)
+                    continue
                 changed = typed(Keeper(list[hint]).load(keeper.save())) != typed([value])
                 self.assertTrue(keeper.type.warnings or not changed)
                 keeper.type.warnings.clear()

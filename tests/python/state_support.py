@@ -2,6 +2,9 @@
 
 import collections
 import dataclasses
+import enum
+from datetime import datetime
+from unittest import mock
 
 import numpy
 
@@ -32,6 +35,41 @@ def saved(hint, value):
 
 def reloaded(hint, value):
     return Keeper(hint).load(saved(hint, value))
+
+
+def leaves(value, is_loaded=False):
+    """The content of a value, whatever its types. A loaded member of an enum may stand for its name."""
+    parts, keys = [], []
+    if isinstance(value, enum.Enum):
+        parts = [value.value, value.name] if is_loaded else [value.value]
+    elif isinstance(value, datetime):
+        yield int(value.timestamp()) * 10**9 + value.microsecond * 1000
+    elif isinstance(value, dict):
+        yield 'container'
+        parts, keys = [*value.values()], [*value]
+    elif isinstance(value, (list, tuple, set, frozenset)):
+        yield 'container'
+        parts = [*value]
+    elif dataclasses.is_dataclass(value):
+        yield 'container'
+        keys = [field.name for field in dataclasses.fields(value)]
+    else:
+        yield value
+    yield from (('key', leaf) for key in keys for leaf in leaves(key, is_loaded))
+    if not isinstance(value, enum.Enum):
+        parts += getattr(value, '__dict__', {}).values()
+    for part in parts:
+        yield from leaves(part, is_loaded)
+
+
+def lost_leaves(value, loaded):
+    return collections.Counter(leaves(value)) - collections.Counter(leaves(loaded, is_loaded=True))
+
+
+def loses_content(hint, value):
+    """Whether it would, if the save did not compare it."""
+    with mock.patch('processhub.state.type_changes', return_value={}):
+        return bool(lost_leaves(value, reloaded(hint, value)))
 
 
 def wrapper(hint: object) -> type:

@@ -6,7 +6,6 @@ from collections import Counter, OrderedDict, defaultdict, deque
 from dataclasses import InitVar, dataclass, field, make_dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
-from functools import cached_property
 from typing import Any, Literal, NamedTuple, Optional, Sequence
 
 import numpy
@@ -174,9 +173,7 @@ class RoundTripTest(unittest.TestCase):
         keeper = Keeper(initial={'voucher': 50})
         self.assertEqual(keeper.load(packb(None)), {'voucher': 50})  # saved by a version without a state
         keeper.state = None
-        self.assertEqual([keeper.save(), keeper.save()], [packb(None)] * 2)
-        warning, = keeper.type.warnings
-        self.assertIn('annotate `state: dict | None`', warning)
+        self.assertRaisesRegex(ValueError, r'annotate `state: dict \| None`', keeper.save)
         keeper = Keeper(dict | None, {'voucher': 50})
         keeper.state = None
         self.assertIsNone(Keeper(dict | None, {'voucher': 50}).load(keeper.save()))
@@ -270,41 +267,6 @@ class WarningTest(unittest.TestCase):
             keeper = Keeper(hint, value)
             self.assertEqual(typed(Keeper(hint, type(value)()).load(keeper.save())), typed(loaded))
             self.assertEqual(keeper.type.warnings, [])
-
-    def test_an_attribute_that_is_not_a_field(self):
-        @dataclass
-        class Tally:
-            total: int
-            count = 0
-            double = cached_property(lambda self: self.total * 2)
-
-        keeper = Keeper(initial=Tally(1))
-        self.assertEqual((keeper.state.double, unpackb(keeper.save()), keeper.type.warnings),
-                         (2, {'total': 1}, []))
-        keeper.state.count += 1
-        self.assertEqual(keeper.save(), keeper.save())
-        warning, = keeper.type.warnings
-        self.assertIn('Tally.count is not saved', warning)
-
-    def test_a_durable_class_without_state(self):
-        @processhub.worker('purse')
-        class Purse:
-            pass
-
-        @processhub.worker('relay')
-        class Relay:
-            def on_start(self, reason):
-                self.state = None
-
-        node = Node(Purse, Relay)
-        node.start('p0', 'purse')
-        node.move('p0')
-        node.start('r', 'relay', durable=True)
-        self.assertEqual(node.warnings, [])
-        for child in 'p1', 'p2':
-            node.start(child, 'purse', durable=True)
-        warning, = node.warnings
-        self.assertIn('Purse is durable but has no self.state', warning)
 
 
 @processhub.worker('planner')

@@ -10,8 +10,10 @@ from typing import Any, Iterator
 from processhub.binding import Misfit
 from processhub.encoding import NIL, decode
 from processhub.restoring import Snapshot, assign
+from processhub.state_attributes import is_whole_as_base, other_attributes
 from processhub.state_codecs import StateCodecs
-from processhub.state_conversions import ConvertingCodecs, changes
+from processhub.state_content import type_changes
+from processhub.state_conversions import ConvertingCodecs
 from processhub.state_declarations import Doubt
 from processhub.state_findings import Findings, UnknownFields
 from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
@@ -44,7 +46,7 @@ class StateType:
         self.class_name, self.findings = class_name, Findings(self.warn, self._fits)
         self.codecs, self.converting = StateCodecs(self.findings), ConvertingCodecs(self.findings)
         self.annotation = annotation
-        self.has_converted = self.has_warned_of_no_state = False
+        self.has_converted = False
         self.allows_none = annotation is not None and allows_none(annotation)
         try:
             self.annotated = None if annotation is None else (self.codecs.of(annotation),
@@ -91,23 +93,30 @@ class State:
         self._loaded: UnknownFields = {}  # the objects that had them
 
     def encode(self, worker: Any, is_durable: bool = False) -> bytes:
-        """Raises ValueError for a state that could not be loaded."""
+        """Raises ValueError for a state that could not be loaded, or only with less content."""
         state = getattr(worker, 'state', None)
         if state is None:
             return self._encode_none(worker, is_durable)
+        findings = self._shared.findings
+        findings.may_lose = False
         try:
             try:
-                data = self._pack(self._codec.write(state))
+                data, is_converted = self._pack(self._codec.write(state)), False
             except Misfit as misfit:
                 if self._codec is PLAIN and not (self._shared.annotated or dataclasses.is_dataclass(state)):
                     raise
-                data = self._convert(state, misfit)
+                with findings.trial():  # a field that looks renamed is reported as the loss that it is
+                    data, is_converted = self._convert(state, misfit), True
+            if findings.may_lose and not is_converted:
+                self._check_content(state, data)
             if self._newer:
                 known = decode(data)
                 self._unknown.clear()
                 self._unknown.update(self._loaded)
                 full = complete(*self._newer, decode(self._pack_loaded(state)), is_root=True)
                 self._newer, data = (full, known), pack(full)
+                if is_converted:  # a dict that lacks a field may have got an unknown one
+                    self._read(self._root.escaped(data, state))
             return self._root.escaped(data, state)
         except Misfit as misfit:
             raise ValueError(f'cannot save state{misfit.path}: {misfit.why}') from None
@@ -118,8 +127,12 @@ class State:
                 self._unknown.clear()
 
     @_more_frames()
+    def _check_content(self, state: Any, data: bytes) -> None:
+        type_changes(state, self._read_value(self._root.escaped(data, state)))
+
+    @_more_frames()
     def _convert(self, state: Any, misfit: Misfit) -> bytes:
-        """For a state that contradicts its hints. Loads it, to check that it can be and to report changes."""
+        """For a state that contradicts its hints. Loads it, to check its content and report its types."""
         try:
             data = pack(self._converting.write(state), unhinted=True)
             loaded = self._read_value(self._root.escaped(data, state))
@@ -130,42 +143,50 @@ class State:
                 loaded = self._read_value(self._root.escaped(data, state))
             except PACK_ERRORS:
                 raise (error if isinstance(error, Misfit) else misfit) from None
-        if isinstance(state, dict) and type(state) is self._initial:
+        if isinstance(state, dict) and type(state) is self._initial and is_whole_as_base(state):
             state = dict(state)  # `load` keeps this class
-        for field, path, change in changes(state, loaded):
-            self._shared.warn(f'state{path} {change}; convert it, or name its type in a hint',
-                              (field, change))
+        for kind, change in type_changes(state, loaded).items():
+            self._shared.warn(f'state{change}; convert it, or name its type in a hint', kind)
         return data
 
     def _encode_none(self, worker: Any, is_durable: bool) -> bytes:
         shared = self._shared
         if self._initial is not NoneType and not shared.allows_none:
-            shared.warn("state is None, but will be loaded as the constructor's state; annotate "
-                        f'`state: {self._initial.__name__} | None` in the class')
-        if is_durable and not (shared.has_warned_of_no_state or shared.annotated or hasattr(worker, 'state')):
-            shared.has_warned_of_no_state = True
-            shared.warnings.append(f'the class {shared.class_name} is durable but has no self.state, so none '
-                                   'of its attributes are saved; if that is intended, set self.state = None')
+            raise ValueError("cannot save state: None would be loaded as the constructor's state; annotate "
+                             f'`state: {self._initial.__name__} | None` in the class')
+        if is_durable and not (shared.annotated or hasattr(worker, 'state')):
+            if lost := other_attributes(worker).keys() - {'ctx'}:
+                raise ValueError(f'cannot save state: the durable class {shared.class_name} has no '
+                                 f'self.state, so self.{min(lost)} would be lost; move it into self.state, '
+                                 'or set self.state = None if nothing is to be saved')
         self._newer, self._loaded = None, {}
         return NIL
 
     def _pack(self, form: Any) -> bytes:
         shared = self._shared
-        if type(form) is Converted and form.cls is self._initial and form.loaded_as is dict:
+        if type(form) is Converted and type(form.value) is self._initial and form.loaded_as is dict:
+            shared.findings.may_lose |= not is_whole_as_base(form.value)
             form = dict(form.form)  # `load` keeps this class
-        if shared.has_converted:
-            return pack(form)
+        if not shared.has_converted:
+            try:
+                return packers.exact(form)
+            except PACK_ERRORS:
+                pass
         try:
-            return packers.exact(form)
+            data = packers.retyping(form)
         except PACK_ERRORS:
-            data = pack(form)
-        shared.has_converted = True  # the search is too slow for every save
+            data, shared.findings.may_lose = pack(form), True
+        if not shared.has_converted:
+            shared.has_converted = True  # the search is too slow for every save
+            self._report_conversion(form)
+        return data
+
+    def _report_conversion(self, form: Any) -> None:
         for path, cls, loaded_as in conversions(form):
             if self._codec is not PLAIN or loaded_as not in (list, dict):
-                shared.warnings.append(f'state{path} has the type {cls.__name__}, but will be loaded as '
-                                       f'{loaded_as.__name__}; convert it, or name its type in a hint')
+                self._shared.warn(f'state{path} has the type {cls.__name__}, but will be loaded as '
+                                  f'{loaded_as.__name__}; convert it, or name its type in a hint')
                 break
-        return data
 
     def decode(self, data: bytes) -> Any:
         """None if the state was None, or was saved by an object without `state`."""

@@ -5,6 +5,7 @@ everywhere, and a scalar hint allows every plain value. state_conversions.py han
 """
 
 import collections.abc
+import contextlib
 import enum
 import sys
 import typing
@@ -18,10 +19,11 @@ from processhub.binding import (MAPPINGS, Misfit, Reader, Readers, _by_label, _c
                                 fields_of, is_named_tuple, is_record, is_typed_dict, key_and_item,
                                 unsupported)
 from processhub.custom_types import Codec, codec_of, is_array_hint
-from processhub.encoding import _hashable
+from processhub.encoding import _hashable, decode
+from processhub.state_attributes import other_attributes
 from processhub.state_declarations import Doubt, renamed_fields
 from processhub.state_findings import Findings
-from processhub.state_forms import PLAIN, SCALARS, Converted, Key, StateCodec, Writer
+from processhub.state_forms import PLAIN, SCALARS, Converted, Key, StateCodec, Writer, pack
 from processhub.state_records import Family, Record
 from processhub.state_shapes import alternatives, is_stored_by_fields
 from processhub.state_unions import Union
@@ -36,7 +38,7 @@ def _codec(cls: type, write_exact: Writer, read: Reader, converts: tuple[type, .
         if value is None:
             return None
         if isinstance(value, converts):
-            return Converted(write_exact(value), type(value), cls)
+            return Converted(write_exact(value), value, cls)
         raise _expected(cls.__name__, value)
 
     return StateCodec(write, _optional(read), (cls, *converts))
@@ -112,8 +114,21 @@ def _fixed_tuple(elements: list[StateCodec]) -> StateCodec:
                   (tuple,))
 
 
+def _may_be_equal(keys: list[Any]) -> bool:
+    """For the forms of distinct keys. In a union, the 0 of an enum is equal to False, and the instances of a
+    dataclass with `eq=False` may have equal fields."""
+    with contextlib.suppress(TypeError):  # a form is not flat
+        if len({tuple(one.values() if type(one) is dict else one) for one in keys}) == len(keys):
+            return False
+    try:
+        return len(set(map(_hashable, decode(pack(keys))))) < len(keys)
+    except Misfit:  # packing the whole state will report it
+        return True
+
+
 def _dict(cls: type, key: StateCodec, item: StateCodec, findings: Findings) -> StateCodec:
     write_key, write_item, has_plain_keys = key.write, item.write, key is PLAIN
+    is_plain = has_plain_keys and item is PLAIN
 
     def write(value: Any) -> Any:
         forms = {}
@@ -123,10 +138,17 @@ def _dict(cls: type, key: StateCodec, item: StateCodec, findings: Findings) -> S
                 forms[form if has_plain_keys or type(form) in SCALARS else Key(form)] = write_item(content)
             except Misfit as misfit:
                 raise misfit.inside(f'[{_quote(one)}]')
+        if not has_plain_keys and (len(forms) < len(value)
+                                   or _may_be_equal([one.form for one in forms if type(one) is Key])):
+            findings.may_lose = True
         return forms
 
-    copy = _unchanged if cls is dict else lambda value: dict(value.items())
-    return _codec(cls, copy if has_plain_keys and item is PLAIN else write,
+    def write_subclass(value: Any) -> Any:
+        if other_attributes(value):
+            findings.may_lose = True
+        return dict(value.items()) if is_plain else write(value)
+
+    return _codec(cls, write_subclass if cls is not dict else _unchanged if is_plain else write,
                   _unmerged(_mapping(cls, key.read, item.read), key.read, findings),
                   (dict,) if cls is dict else ())
 

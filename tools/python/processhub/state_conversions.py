@@ -1,18 +1,16 @@
-"""Saves a state that contradicts its hints, as release 0.2 did, and finds what a load changes in it."""
+"""Saves a state that contradicts its hints, as release 0.2 did."""
 
 import contextlib
-import dataclasses
 import typing
-from collections import deque
 from types import NoneType
-from typing import Any, Iterator
+from typing import Any
 
-from processhub.binding import Misfit, _by_label, _quote, is_named_tuple
+from processhub.binding import Misfit, _by_label, is_named_tuple
 from processhub.custom_types import codec_of, is_array_class
-from processhub.encoding import _field_names, _sorted, decode
+from processhub.encoding import _sorted, decode
 from processhub.state_codecs import StateCodecs
 from processhub.state_declarations import Doubt
-from processhub.state_forms import PACK_ERRORS, PLAIN, SCALARS, TAG, Converted, StateCodec, packers
+from processhub.state_forms import PACK_ERRORS, PLAIN, TAG, Converted, StateCodec, packers
 from processhub.state_records import Record
 
 SETS = set, frozenset
@@ -88,7 +86,7 @@ def _converting(codec: StateCodec) -> StateCodec:
             return codec.write(value)
         except Misfit:
             with contextlib.suppress(*PACK_ERRORS):
-                return Converted(_convert(codec, cls, value), type(value), cls)
+                return Converted(_convert(codec, cls, value), value, cls)
             raise
 
     return codec._replace(write=write)
@@ -101,50 +99,3 @@ def _convert(codec: StateCodec, cls: type, value: Any) -> Any:
     data = packers.unhinted(value)
     codec.read(decode(data))
     return decode(data)  # a constructor may have changed the first copy
-
-
-def changes(value: Any, loaded: Any, path: str = '', field: Any = None) -> Iterator[tuple[Any, str, str]]:
-    """The field, the path and a description of each difference. The field is the nearest one above the
-    difference, as its class and name, so the number of fields does not grow with the state."""
-    cls = type(value)
-    if cls is not type(loaded):
-        yield field, path, f'has the type {cls.__name__}, but will be loaded as {type(loaded).__name__}'
-    before, after = _parts(value), _parts(loaded)
-    if before is None or after is None:
-        return
-    names, loaded_names = _names(value), _names(loaded)
-    if isinstance(value, SETS) or isinstance(loaded, SETS):
-        pairs = list(zip(before, *(sorted(one.values(), key=_by_content) for one in (before, after))))
-    elif (names or loaded_names) and not isinstance(value, COLLECTIONS):
-        pairs = [(key, item, after[key]) for key, item in before.items() if key in after]
-    else:
-        pairs = list(zip(before, before.values(), after.values()))
-    if len(pairs) < len(before):
-        yield field, path, 'will be loaded without some of its content'
-    if isinstance(value, dict) and isinstance(loaded, dict):
-        pairs = [*zip(value, value, loaded), *pairs] if len(value) == len(loaded) else []
-    for key, old, new in pairs:
-        if type(old) is not type(new) or type(old) not in SCALARS:
-            step = f'.{key}' if type(key) is str and key.isidentifier() else f'[{_quote(key)}]'
-            yield from changes(old, new, path + step, (cls, key) if names else field)
-
-
-def _names(value: Any) -> tuple[str, ...]:
-    return value._fields if is_named_tuple(type(value)) else _field_names(value.__class__) or ()
-
-
-def _parts(value: Any) -> dict[Any, Any] | None:
-    """The content by key, field or index. None for a value that is not a container."""
-    if isinstance(value, dict):
-        return value
-    if (names := _names(value)) or dataclasses.is_dataclass(value):
-        return {name: getattr(value, name, None) for name in names}
-    return dict(enumerate(value)) if isinstance(value, (*COLLECTIONS, deque)) else None
-
-
-def _by_content(value: Any) -> tuple[bytes, str]:
-    """A sort key that pairs the elements of a set with the loaded elements."""
-    try:
-        return packers.unhinted(value), type(value).__name__
-    except PACK_ERRORS:
-        return b'', repr(value)

@@ -16,6 +16,7 @@ class Findings:
         self.warn, self.fits = warn, fits
         self.unknown: UnknownFields = {}
         self.is_trial = False
+        self.may_lose = False  # set by a writer: only a load shows whether the form has all of the content
 
     @contextlib.contextmanager
     def trial(self) -> Iterator[None]:

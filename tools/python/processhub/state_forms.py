@@ -4,9 +4,11 @@ Writers pass a value on unchecked if its hint is a scalar or `Any`. The packer t
 plain, at the speed of C.
 """
 
+import codecs
 import dataclasses
 import enum
 import threading
+from collections import defaultdict
 from datetime import datetime
 from typing import Any, Callable, Iterator, NamedTuple
 
@@ -15,9 +17,15 @@ import msgpack
 from processhub.binding import LABEL, Misfit, Reader, _by_label, _quote, _unchanged
 from processhub.custom_types import plain_type_of_numpy
 from processhub.encoding import TEXT_ERRORS, _simplify
+from processhub.state_attributes import is_whole_as_base
 
 TAG, VALUE = 'ph.type', 'ph.value'
 SCALARS = frozenset({int, float, str, bytes, bool, type(None)})
+_STABLE_TEXT = 'processhub.stable_text'
+# Each returns an instance of exactly the plain type, with what msgpack packs for a subclass.
+_AS_PLAIN: dict[type, Callable[[Any], Any]] = {
+    tuple: list, list: list, dict: lambda value: dict(value.items()), str: str.__str__, int: int.__int__,
+    float: float.__float__, bytes: lambda value: bytes(memoryview(value))}
 
 Writer = Callable[[Any], Any]
 
@@ -44,12 +52,12 @@ class Key:
 
 
 class Converted:
-    """The form of an instance of `cls` that is loaded as `loaded_as`."""
+    """The form of a value that is loaded as another class."""
 
-    __slots__ = 'form', 'cls', 'loaded_as'
+    __slots__ = 'form', 'value', 'loaded_as'
 
-    def __init__(self, form: Any, cls: type, loaded_as: type) -> None:
-        self.form, self.cls, self.loaded_as = form, cls, loaded_as
+    def __init__(self, form: Any, value: Any, loaded_as: type) -> None:
+        self.form, self.value, self.loaded_as = form, value, loaded_as
 
 
 def tagged(name: str, fields: dict[str, Any]) -> list[Any]:
@@ -61,6 +69,38 @@ def _unwrap_key(value: Any) -> Any:
     if type(value) is not Key:
         raise TypeError('not a plain value')
     return value.form
+
+
+def _escape_stably(error: UnicodeError) -> tuple[bytes, int]:
+    """Like TEXT_ERRORS, but refuses escaped bytes that would be loaded as a character, and so as another
+    key."""
+    assert isinstance(error, UnicodeEncodeError)  # only packers use it
+    rest = error.object[error.start:]
+    data = rest.encode(errors=TEXT_ERRORS)
+    if data.decode(errors=TEXT_ERRORS) != rest:
+        raise error
+    return data, len(error.object)
+
+
+codecs.register_error(_STABLE_TEXT, _escape_stably)
+
+
+def _retype(value: Any) -> Any:
+    """Refuses a value unless its plain type certainly holds all of its content."""
+    if type(value) is tuple:  # the usual cases come first
+        return list(value)
+    if type(value) is defaultdict:
+        return dict(value)
+    if type(value) is Key or type(value) is Converted and is_whole_as_base(value.value):
+        form = value.form
+        return form if type(form) in (list, dict) or type(form) in SCALARS else _retype(form)
+    if is_whole_as_base(value):
+        for base in type(value).__mro__:
+            if base in _AS_PLAIN:
+                return _AS_PLAIN[base](value)
+    elif cls := plain_type_of_numpy(type(value)):
+        return cls(value)
+    raise TypeError('it may be loaded with less content')
 
 
 def _convert(value: Any) -> Any:
@@ -96,13 +136,16 @@ def _as_released(value: Any) -> Any:
 
 
 class _Packers(threading.local):
-    """`exact` refuses every value that would be loaded as another type. `lenient` allows conversions.
+    """`exact` refuses every value that would be loaded as another type. `retyping` allows a change of the
+    type alone, and `lenient` also one that may lose content.
     `unhinted` also packs dataclasses, enums, sets and datetimes, as in a message. `released` does the same
     without sorting sets, like release 0.2."""
 
     def __init__(self) -> None:
-        self.exact = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS, default=_unwrap_key,
+        self.exact = msgpack.Packer(use_bin_type=True, unicode_errors=_STABLE_TEXT, default=_unwrap_key,
                                     strict_types=True).pack
+        self.retyping = msgpack.Packer(use_bin_type=True, unicode_errors=_STABLE_TEXT, default=_retype,
+                                       strict_types=True).pack
         self.lenient = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS, default=_convert).pack
         self.unhinted = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS,
                                        default=_without_hint).pack
@@ -141,7 +184,7 @@ def conversions(form: Any) -> Iterator[tuple[str, type, type]]:
     """The path, the class and the loaded class of each value that `pack` converts."""
     for path, part in _walk(form, '', with_keys=False):
         if type(part) is Converted:
-            yield path, part.cls, part.loaded_as
+            yield path, type(part.value), part.loaded_as
         elif isinstance(part, (dict, list, tuple)):
             if type(part) not in (dict, list):
                 yield path, type(part), dict if isinstance(part, dict) else list

@@ -3,12 +3,13 @@
 import collections
 import contextlib
 import dataclasses
-from functools import cached_property
 from typing import Any, Callable, Iterator
 
 from processhub.binding import Misfit, _by_label, _expected, _quote, fields_of, is_named_tuple, signature_of
 from processhub.encoding import decode
-from processhub.state_declarations import Doubt, dropped_fields, renamed_fields, with_present_names
+from processhub.state_attributes import BUILT_IN, accounted_names, other_slots
+from processhub.state_declarations import (Doubt, dropped_fields, omitted_attributes, renamed_fields,
+                                           with_present_names)
 from processhub.state_findings import Findings
 from processhub.state_forms import PLAIN, TAG, StateCodec, pack, tagged
 from processhub.state_versions import MARK
@@ -20,13 +21,16 @@ class Record:
     def __init__(self, cls: Any, findings: Findings) -> None:
         self.cls, self._findings, self._unknown, self._warn = cls, findings, findings.unknown, findings.warn
         self.hints, self._required = fields_of(cls)
-        self._names, self._are_fields = tuple(self.hints), frozenset(self.hints).issuperset
+        self._names, self._are_accounted = tuple(self.hints), accounted_names(cls).issuperset
         self._is_tuple, self._has_post_init = is_named_tuple(cls), hasattr(cls, '__post_init__')
         self._members = () if self._is_tuple else dataclasses.fields(cls)
         self._parameters = {one.name for one in self._members if one.init}
         self.can_construct = self._is_tuple or _accepts(cls, self._parameters)
-        # __post_init__ may set other attributes, and sets them again in a loaded object.
-        self._checks_attributes = cls.__dictoffset__ and not (self._has_post_init and self.can_construct)
+        self._has_dict = bool(cls.__dictoffset__)
+        self._has_other_storage = bool(other_slots(cls)) or not self._is_tuple and issubclass(cls, BUILT_IN)
+        if both := omitted_attributes(cls) & self.hints.keys():
+            raise TypeError(f"ph_omitted of {cls.__name__} lists the field '{min(both)}', but every field is "
+                            'saved; remove its annotation')
         self._has_reported_constructor = False
         self._skipped = dropped_fields(cls) | {TAG, MARK}
         self._has_renamed = bool(renamed_fields(cls))
@@ -49,23 +53,11 @@ class Record:
                 form[name] = write(form[name])
         except Misfit as misfit:
             raise misfit.inside(f'.{name}')
-        if self._checks_attributes and not self._are_fields(value.__dict__):
-            self._report_attributes(value.__dict__.keys() - form.keys())
+        if self._has_dict and not self._are_accounted(value.__dict__) or self._has_other_storage:
+            self._findings.may_lose = True
         if self._unknown and id(value) in self._unknown:
             form.update(self._unknown[id(value)][1])
         return form
-
-    def _report_attributes(self, names: set[str]) -> None:
-        """Of attributes that are not fields. The constructor or a cached_property may provide them again."""
-        lost = [one for one in names if not isinstance(getattr(self.cls, one, None), cached_property)]
-        if not lost:
-            return
-        if not self.can_construct:
-            raise Misfit(f'is not a field, and {self.cls.__name__} cannot be constructed from its fields '
-                         'alone').inside(f'.{min(lost)}')
-        self._checks_attributes = False
-        self._warn(f'{self.cls.__name__}.{min(lost)} is not saved with the state, because it is not a field; '
-                   'to save it, annotate it in the dataclass')
 
     def read(self, form: Any) -> Any:
         stored = form if isinstance(form, dict) else _by_label(form)
