@@ -148,8 +148,7 @@ class ListTest(DoubtTest):
     def test_another_list_needs_one(self):
         plain, by_position = version(*self.FIELDS), version(*self.FIELDS, ph_by_position=True)
         for stored in [500], [1, [2]], ['a', [2], 3]:
-            for hint in plain, plain | str:
-                self.assert_refused('declare ph_bare_value; .* ph_by_position = True', hint, packb(stored))
+            self.assert_refused('declare ph_bare_value; .* ph_by_position = True', plain, packb(stored))
             self.assertEqual(Keeper(by_position).load(packb(stored)), by_position(*stored))
         for stored in [1, 2], [1, [2], 'a', 4]:
             for cls in plain, by_position:

@@ -17,7 +17,7 @@ from processhub.state_conversions import ConvertingCodecs
 from processhub.state_declarations import Doubt
 from processhub.state_findings import Findings, UnknownFields
 from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
-from processhub.state_shapes import allows_none, has_type, is_stored_by_fields
+from processhub.state_shapes import allows_none, has_type
 from processhub.state_versions import RootClass, is_wide
 from processhub.unknown_fields import complete
 
@@ -231,8 +231,6 @@ class State:
         if not is_wide(data):
             self._root.refuse_later_struct(form, state, self._shared.annotation or self._initial)
         self._root.check(form, state)
-        if type(form) is list and is_stored_by_fields(type(state)):  # it may be an alternative of a union
-            self._shared.root_class(type(state)).check(form, state)
 
     def _pack_loaded(self, state: Any) -> bytes:
         try:
