@@ -115,6 +115,16 @@ Result<void> check_stores(const NodeConfig& config, const config::Places& places
   return found;
 }
 
+Result<void> check_states(const HubConfig& hub, const WorkerTypes& types) {
+  if (hub.store.empty()) return {};
+  const auto found = store::check_stored_states(hub.store, hub.hub_id, types);
+  if (!found) return found.error();
+  if (found->count == 0) return {};
+  return {ErrorCode::invalid, "store: the worker classes would refuse " + std::to_string(found->count) +
+                                  " of its states, such as that of '" + found->first_id +
+                                  "': " + found->first_why};
+}
+
 /// `theirs`: the id of the store of `node`. A node without a store fits any other.
 Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string& theirs) {
   if (hub.store.empty() || theirs.empty()) return {};
@@ -239,6 +249,8 @@ Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config
   if (auto ok = check_ports(config); !ok) return of_node(places, ok.error());
   if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
   if (auto ok = check_stores(config, places); !ok) return ok.error();
+  for (const auto& hub : config.hubs)
+    if (auto ok = check_states(hub, loaded->types); !ok) return of_hub(hub, places, ok.error());
   return doubts;
 }
 

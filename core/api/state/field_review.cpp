@@ -19,18 +19,24 @@ namespace {
 constexpr std::string_view kDropsAll = "*";
 constexpr std::string_view kMark = "ph.bare_value";  // see with_mark()
 
-thread_local const detail::StateDoubts* doubts = nullptr;
-
 std::string quoted_name(std::string_view name) { return "'" + storable_text(shortened(name)) + "'"; }
 
-/// Empty: it has a value for each field.
-std::string_view missing_field(const Object& stored, const Shape& record) {
+/// Whether a map must have the fields of a struct to be taken for it.
+enum class Names : bool { ignored, compared };
+
+bool may_be(const Object& value, ShapeOf of, Names names = Names::ignored);
+
+/// A struct may have lost one field and gained another. So a field looks renamed only if its value fits.
+void refuse_if_renamed(const Object& stored, const Shape& record, const msgpack::object_kv& unknown) {
   auto rest = record.fields;
   for (const auto part : record.parts)
-    if (const auto name = detail::take_field_name(rest);
-        part().kind != Shape::Kind::removed && field_in(stored, record, name) == nullptr)
-      return name;
-  return {};
+    if (const auto name = detail::take_field_name(rest); part().kind != Shape::Kind::removed &&
+                                                         field_in(stored, record, name) == nullptr &&
+                                                         may_be(unknown.val, part))
+      throw std::invalid_argument(fmt::format(
+          "a stored {} has the unknown field {} and lacks '{}'; the state is kept. If the field was renamed, "
+          "declare that in ph_renamed; if it was deleted, name it in ph_dropped",
+          record.name, quoted_name(name_in(unknown.key)), name));
 }
 
 void pack_reviewed(msgpack::packer<Sink>& out, const Object& stored, ShapeOf of) {
@@ -51,15 +57,9 @@ void pack_reviewed(msgpack::packer<Sink>& out, const Object& stored, ShapeOf of)
     return !is_unknown(pair) || (name != kMark && !detail::has_field(shape.dropped, name));
   };
   const auto& map = stored.via.map;
-  const auto* stray =
-      std::find_if(begin(map), end(map), [&](const auto& one) { return is_unknown(one) && is_kept(one); });
-  if (stray != end(map) && doubts != nullptr)
-    if (const auto missing = missing_field(stored, shape); !missing.empty())
-      doubts->report(
-          shape.name,
-          fmt::format("a stored {} has the unknown field {} and lacks '{}', which starts from its "
-                      "default; if the field was renamed, add ph_renamed, or else name it in ph_dropped",
-                      shape.name, quoted_name(name_in(stray->key)), missing));
+  for (const auto& pair : map)
+    if (shape.kind == Shape::Kind::record && is_unknown(pair) && is_kept(pair))
+      refuse_if_renamed(stored, shape, pair);
   out.pack_map(static_cast<std::uint32_t>(std::count_if(begin(map), end(map), is_kept)));
   for (const auto& pair : map)
     if (is_kept(pair)) pack_reviewed(out.pack(pair.key), pair.val, shape_at_key(shape, pair.key));
@@ -74,10 +74,15 @@ bool begins_with_first_field(std::string_view stored, const Shape& record) {
          stored.substr(2).starts_with(name);
 }
 
-/// Whether a map must have the fields of a struct to be taken for it.
-enum class Names : bool { ignored, compared };
-
-bool may_be(const Object& value, ShapeOf of, Names names = Names::ignored);
+bool scalar_may_be(const Object& value, Shape::Kind kind) {
+  using Kind = Shape::Kind;
+  using namespace msgpack::type;
+  if (value.type == STR || value.type == BIN) return kind == Kind::text || kind == Kind::enumeration;
+  if (value.type == BOOLEAN) return kind == Kind::boolean;
+  const bool is_whole = value.type == POSITIVE_INTEGER || value.type == NEGATIVE_INTEGER;
+  return kind == Kind::number ||
+         (is_whole && (kind == Kind::integer || kind == Kind::natural || kind == Kind::enumeration));
+}
 
 bool map_may_be(const msgpack::object_map& map, const Shape& shape, Names names) {
   if (shape.kind != Shape::Kind::map && shape.kind != Shape::Kind::record) return false;
@@ -95,10 +100,7 @@ bool may_be(const Object& value, ShapeOf of, Names names) {
   if (shape.kind == Kind::any || shape.kind == Kind::removed) return true;
   if (value.is_nil()) return of().kind == Kind::optional;
   if (value.type == msgpack::type::MAP) return map_may_be(value.via.map, shape, names);
-  const bool is_text = value.type == msgpack::type::STR || value.type == msgpack::type::BIN;
-  if (value.type != msgpack::type::ARRAY)
-    return shape.kind < Kind::list &&
-           (shape.kind == Kind::enumeration || is_text == (shape.kind == Kind::text));
+  if (value.type != msgpack::type::ARRAY) return scalar_may_be(value, shape.kind);
   const auto& array = value.via.array;
   if (shape.kind == Kind::map) return array.size == 2 && name_in(array.ptr[0]) == detail::kTableLabel;
   if (shape.kind < Kind::list || (shape.kind == Kind::record && array.size == 0)) return false;
@@ -107,7 +109,8 @@ bool may_be(const Object& value, ShapeOf of, Names names) {
   return true;
 }
 
-/// Of a map that has the name of the bare value as a key. If both readings fit, it is the struct.
+/// Of a map that has the name of the bare value as a key. If both readings fit, it is the struct, unless it
+/// has other keys.
 bool is_bare_despite_key(const Object& stored, ShapeOf of, ShapeOf field) {
   const auto record = value_shape(of);
   const auto& map = stored.via.map;
@@ -117,16 +120,17 @@ bool is_bare_despite_key(const Object& stored, ShapeOf of, ShapeOf field) {
   const auto is_stray = [&](const auto& pair) {
     return shape_at_key(record, pair.key) == nullptr && !detail::has_field(record.dropped, name_in(pair.key));
   };
-  if (doubts != nullptr && std::any_of(begin(map), end(map), is_stray))
-    doubts->report(
-        record.name,
-        fmt::format(
-            "a stored map is loaded as {}, because it has the key '{}', though it may be a bare value",
-            record.name, record.bare_value));
+  if (const auto* stray = std::find_if(begin(map), end(map), is_stray); stray != end(map))
+    throw std::invalid_argument(fmt::format(
+        "a stored map has the keys '{0}' and {1}, so it may be a {2} or its bare value; the state is kept. "
+        "If it "
+        "is a {2}, name {1} in ph_dropped; otherwise give the field in ph_bare_value another name",
+        record.bare_value, quoted_name(name_in(stray->key)), record.name));
   return false;
 }
 
-/// A struct that moved before its class declared the bare value has no names.
+/// Every struct of a class with ph_bare_value has that field, so a map without it is the bare value if it
+/// fits.
 bool is_bare_value(const Object& stored, ShapeOf of) {
   const auto record = value_shape(of);
   const auto field = record.parts[field_index(record, record.bare_value)];
@@ -135,13 +139,7 @@ bool is_bare_value(const Object& stored, ShapeOf of) {
   const auto* known = std::find_if(begin(stored.via.map), end(stored.via.map), [&](const auto& pair) {
     return shape_at_key(record, pair.key) != nullptr;
   });
-  if (known == end(stored.via.map)) return true;
-  const bool fits_field = may_be(stored, field);
-  if (fits_field && doubts != nullptr)
-    doubts->report(record.name,
-                   fmt::format("a stored map is loaded into '{}' as a bare value, though {} is a field of {}",
-                               record.bare_value, quoted_name(name_in(known->key)), record.name));
-  return fits_field;
+  return known == end(stored.via.map) || may_be(stored, field);
 }
 
 /// Only a map of maps or of structs could read a struct that has such a map as a field.
@@ -171,9 +169,21 @@ void collect_tables(const Object& value, std::set<std::uint32_t>& tables) {
                   found, record.name, record.fields));
 }
 
-bool is_array(std::string_view encoded) {
-  const auto tag = encoded.empty() ? 0U : static_cast<unsigned char>(encoded[0]);
-  return (tag & 0xf0U) == 0x90U || tag == 0xdcU || tag == 0xddU;
+/// A list is a bare value, or a struct without names, as release 0.1 has stored and 0.5 has moved it. Only
+/// one element for each field shows which. Nothing: the class can read the list as it is.
+std::optional<Bytes> fit_list(const Object& list, ShapeOf of) {
+  const auto record = value_shape(of);
+  const auto size = list.via.array.size;
+  const bool is_struct = size == record.parts.size() || (size < record.parts.size() && record.is_by_position);
+  if (is_struct && may_be(list, of)) return std::nullopt;
+  if (record.dropped == kDropsAll) return Bytes("\x80");
+  if (size == 0) return std::nullopt;
+  if (size >= record.parts.size()) refuse_state(fmt::format("a list of {} values", size), record);
+  throw std::invalid_argument(
+      fmt::format("the stored state is a list of {} values, and {} has {} fields ({}); it is kept. If the "
+                  "list belongs in one "
+                  "field, declare ph_bare_value; if its elements are the first fields, ph_by_position",
+                  size, record.name, record.parts.size(), record.fields));
 }
 
 }  // namespace
@@ -199,26 +209,11 @@ Bytes with_mark(Bytes saved, ShapeOf shape) {
   return std::move(out.out);
 }
 
-std::optional<Bytes> fit_stored_list(std::string_view stored, ShapeOf shape) {
-  const auto record = value_shape(shape);
-  if (record.kind != Shape::Kind::record || !record.bare_value.empty() || !is_array(stored))
-    return std::nullopt;
-  const auto size = detail::Unpacked(stored).get().via.array.size;
-  if (size > record.parts.size() && record.dropped == kDropsAll) return Bytes("\x80");
-  if (size > record.parts.size()) refuse_state(fmt::format("a list of {} values", size), record);
-  if (size != 0 && doubts != nullptr && !detail::StateAccess::fit(shape, stored))
-    doubts->report(
-        {},
-        "its stored state is a list, whose elements are loaded into the fields in their order; if the "
-        "whole list belongs in one field, declare ph_bare_value");
-  return std::nullopt;
-}
-
-std::set<std::uint32_t> dropped_tables(std::string_view stored, std::string_view loaded, ShapeOf shape) {
+std::set<std::uint32_t> dropped_tables(std::string_view stored, ShapeOf shape) {
   std::set<std::uint32_t> all;
   std::set<std::uint32_t> kept;
   collect_tables(detail::Unpacked(stored).get(), all);
-  const auto understood = reviewed(detail::StateAccess::fit(shape, loaded).value_or(Bytes(loaded)), shape);
+  const auto understood = reviewed(detail::StateAccess::fit(shape, stored).value_or(Bytes(stored)), shape);
   collect_tables(detail::Unpacked(understood).get(), kept);
   std::erase_if(all, [&](std::uint32_t table) { return kept.contains(table); });
   return all;
@@ -226,23 +221,20 @@ std::set<std::uint32_t> dropped_tables(std::string_view stored, std::string_view
 
 }  // namespace state
 
-detail::StateDoubts::StateDoubts(Report to)
-    : report(std::move(to)), outer_(std::exchange(state::doubts, this)) {}
-detail::StateDoubts::~StateDoubts() { state::doubts = outer_; }
+void detail::StateAccess::review(ShapeOf shape, std::string_view fitted) { state::reviewed(fitted, shape); }
 
 std::optional<Bytes> detail::StateAccess::fit(ShapeOf shape, std::string_view stored) {
   using namespace state;
   const auto record = value_shape(shape);
   if (record.kind != Shape::Kind::record || record.parts.empty()) return std::nullopt;
   if (record.bare_value.empty() && begins_with_first_field(stored, record)) return std::nullopt;
-  if (is_array(stored) && !declares_former_state(record)) return std::nullopt;
   const Unpacked unpacked(stored);
   const auto& root = unpacked.get();
   if (root.is_nil() && shape().kind == Shape::Kind::optional) return std::nullopt;
-  if (!record.bare_value.empty())
-    return is_bare_value(root, shape) ? std::optional('\x81' + encode(record.bare_value) + Bytes(stored))
-                                      : std::nullopt;
-  if (root.type == msgpack::type::ARRAY && may_be(root, shape)) return std::nullopt;
+  if (!record.bare_value.empty() && is_bare_value(root, shape))
+    return '\x81' + encode(record.bare_value) + Bytes(stored);
+  if (root.type == msgpack::type::ARRAY) return fit_list(root, shape);
+  if (!record.bare_value.empty()) return std::nullopt;
   std::string found = "a bare value";
   if (root.type == msgpack::type::MAP) {
     const auto& map = root.via.map;

@@ -354,9 +354,9 @@ bool detail::StateAccess::has_names(ShapeOf shape, std::string_view stored) {
   return state::is_named(Unpacked(stored).get(), shape).value_or(is_map);
 }
 
-Bytes detail::StateAccess::complete(Worker& worker, ShapeOf shape, Bytes saved, bool is_named) {
+Bytes detail::StateAccess::complete(Worker& worker, ShapeOf shape, Bytes saved) {
   auto* newer = worker.newer_.get();
-  if (newer == nullptr || newer->is_named != is_named) return state::with_mark(std::move(saved), shape);
+  if (newer == nullptr || !newer->is_named) return state::with_mark(std::move(saved), shape);
   newer->all = state::completed(newer->all, newer->understood, saved, shape, true);
   newer->understood = std::move(saved);
   return state::with_mark(newer->all, shape);

@@ -116,12 +116,12 @@ concept HasForm = HasCodec<T> || requires(const msgpack::object& from, T& value)
 template <class... T>
 constexpr bool all_travel();
 
-/// It has a value_type, but is no container template: a JSON value, a UUID, a path.
+/// msgpack may have no adaptor for it: a JSON value, a UUID, a path, a std::flat_map, a std::weak_ptr.
 template <class T>
 concept SeemsContainer = requires {
   typename T::value_type;
 }
-&&(std::is_same_v<typename T::value_type, T> || !full_type_name<T>().ends_with('>'));
+|| requires { typename T::element_type; };
 
 }  // namespace processhub::detail
 
@@ -141,10 +141,15 @@ requires(!requires(const T& value, msgpack::packer<processhub::Bytes>& out) {
 namespace processhub::detail {
 
 template <class T>
+concept HasAdaptor = !requires {
+  typename msgpack::adaptor::pack<T>::Missing;
+};
+
+template <class T>
 concept IsContainer = requires {
   typename T::value_type;
 }
-&&!std::is_same_v<typename T::value_type, T> && !requires { typename msgpack::adaptor::pack<T>::Missing; };
+&&!std::is_same_v<typename T::value_type, T> && HasAdaptor<T>;
 
 /// What a container, a pair or the like is made of; undefined for what is none.
 template <class T>
@@ -166,7 +171,8 @@ struct Parts<T> {
 };
 template <class T>
 requires(
-    requires { typename T::element_type; } && !requires { typename T::value_type; })  // a smart pointer
+    requires { typename T::element_type; } && !requires { typename T::value_type; } &&
+    HasAdaptor<T>)  // a smart pointer
     struct Parts<T> {
   static constexpr bool travel() { return all_travel<typename T::element_type>(); }
 };
@@ -302,7 +308,7 @@ struct CodecForm {
   static T unwrapped(T value) { return value; }
   template <class U>
   static T unwrapped(Result<U> result) {
-    if (!result) throw std::invalid_argument(result.error().message);
+    if (!result.ok()) throw std::invalid_argument(result.error().message);
     return std::move(*result);
   }
 };

@@ -138,7 +138,9 @@ store::Contents::Owner take_child(AdminArgs& args, const Json& line, const Uid& 
   if (const auto bytes = take_bytes(args, line, "args"); !bytes.empty()) spec.args = Payload::raw(bytes);
   spec.durable = true;
   if (spec.id != id) args.refuse("spec", "belongs to another child");
-  if (const auto good = validate(spec); !good) args.refuse("spec", good.error().message);
+  auto checked = spec;
+  checked.crashes_with_parent = false;  // release 0.5 has stored it for durable children
+  if (const auto good = validate(checked); !good) args.refuse("spec", good.error().message);
   return {uid, id, protocol::stored_spec({uid, protocol::SharedSpec(std::move(spec)), {}, 1})};
 }
 
@@ -329,6 +331,14 @@ std::uint64_t take_hash(AdminArgs& args, std::string_view name) {
   return std::stoull(hex, nullptr, 16);
 }
 
+Result<void> check_record(const WorkerClass& type, const Record& record,
+                          const std::vector<store::TableEntry>& entries,
+                          processhub::detail::UnknownName unknown) {
+  ImportedTables tables(entries, record.last_table.value_or(0));
+  const processhub::detail::UsesTableStorage with_entries(&tables);
+  return type.check_state(record.state, unknown);
+}
+
 Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient) {
   using processhub::detail::UnknownName;
   const auto spec = owner.uid ? protocol::read_spec(*owner.spec)->spec.whole()
@@ -344,9 +354,7 @@ Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner&
   const auto record = decode_record(*owner.record);
   for (const auto& reminder : record->reminders)
     if (auto good = check_reminder(*type, reminder, lenient); !good) return good;
-  ImportedTables tables(owner.entries, record->last_table.value_or(0));
-  const processhub::detail::UsesTableStorage with_entries(&tables);
-  const auto good = type->check_state(record->state, unknown);
+  const auto good = check_record(*type, *record, owner.entries, unknown);
   return good ? good : Error{ErrorCode::invalid, "state: " + good.error().message};
 }
 

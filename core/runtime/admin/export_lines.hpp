@@ -8,6 +8,7 @@
 
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/admin/admin_json.hpp"
+#include "core/worker/durable/record.hpp"
 
 namespace processhub::runtime {
 
@@ -27,6 +28,10 @@ store::KeyRow key_of_line(const Json& line);
 /// A hash of 63 bits. It is written as hex16(), because many JSON tools round large numbers.
 std::uint64_t take_hash(AdminArgs& args, std::string_view name);
 
+/// Why a class with WorkerClass::check_state would refuse this state.
+Result<void> check_record(const WorkerClass& type, const Record& record,
+                          const std::vector<store::TableEntry>& entries,
+                          processhub::detail::UnknownName unknown);
 /// What the owner's class would not read, or would read as a default. `lenient`: see first_mistake().
 Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient);
 /// Of an owner with a record. Throws what the class throws.

@@ -91,9 +91,15 @@ struct Keeper : Worker {
   State kept{};
 };
 
+/// Whether the compiler would reject it; tests/checks/unsafe_code.py has the error.
+template <class T>
+constexpr bool is_rejected() {
+  return detail::has_unlisted_member<T>();
+}
+
 template <class State>
-std::vector<std::string> warnings() {
-  return WorkerTypes{}.add<Keeper<State>>("keeper").doubts();
+bool is_accepted() {
+  return WorkerTypes{}.add<Keeper<State>>("keeper").error().empty();
 }
 
 struct Tag {};
@@ -162,20 +168,18 @@ TEST_CASE("adapted types: what a Codec refuses names the field") {
   CHECK(error_of(std::map<std::string, std::string>{{"id", "x"}}).find("id") != std::string::npos);
 }
 
-TEST_CASE("omitted members: a type that omits one is named, also inside other types") {
-  const auto found = warnings<std::map<int, std::vector<InPadding>>>();
-  REQUIRE(found.size() == 1);
-  CHECK(found[0].find("InPadding has a member that its list of fields (a, b) omits") != std::string::npos);
-  CHECK(warnings<AmongOthers>().size() == 1);
-  CHECK(warnings<Private>().size() == 1);
-  CHECK(warnings<Forgetful>().size() == 1);
+TEST_CASE("omitted members: a type that omits one is rejected") {
+  CHECK(is_rejected<InPadding>());
+  CHECK(is_rejected<AmongOthers>());
+  CHECK(is_rejected<Private>());
+  CHECK(is_rejected<Forgetful>());
 }
 
-TEST_CASE("omitted members: whole types, and omissions that are meant, cause no warning") {
-  CHECK(warnings<Order>().empty());
-  CHECK(warnings<Meant>().empty());
-  CHECK(warnings<Whole>().empty());
-  CHECK(warnings<WithArray>().empty());
+TEST_CASE("omitted members: whole types, and omissions that are meant, are accepted") {
+  CHECK(is_accepted<Order>());
+  CHECK(is_accepted<Meant>());
+  CHECK(is_accepted<Whole>());
+  CHECK(is_accepted<WithArray>());
 }
 
 }  // namespace adapted_types_test

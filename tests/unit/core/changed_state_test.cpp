@@ -35,6 +35,12 @@ struct OnlyField { Value value{}; static constexpr auto ph_bare_value = "value";
 template <class Value>
 struct Undeclared { Value value{}; PROCESSHUB_FIELDS(value) };
 struct Shelf { Seats seats{}; PROCESSHUB_FIELDS(seats) };
+struct DeclaredLine { std::string sku{}; int amount = 0; static constexpr Renamed ph_renamed[] = {{.was = "count", .is = "amount"}}; PROCESSHUB_FIELDS(sku, amount) };
+struct NotedLine { std::string sku{}; std::string note{}; bool is_gift = false; PROCESSHUB_FIELDS(sku, note, is_gift) };
+struct ReplacedLine { std::string sku{}; int amount = 9; static constexpr auto ph_dropped = "count"; PROCESSHUB_FIELDS(sku, amount) };
+struct Three { int a = 0, b = 0, c = 9; PROCESSHUB_FIELDS(a, b, c) };
+struct ThreeByPosition { int a = 0, b = 0, c = 9; static constexpr bool ph_by_position = true; PROCESSHUB_FIELDS(a, b, c) };
+struct LastTwo { int b = 0, c = 0; PROCESSHUB_FIELDS(b, c) };
 // clang-format on
 
 template <class Value>
@@ -93,12 +99,13 @@ void check_wrapped(const Value& value) {
   }
 }
 
+/// Empty: it loads.
 template <class State>
-std::vector<std::string> warnings_about(const Bytes& stored) {
-  std::vector<std::string> all;
-  const detail::StateDoubts doubts([&](std::string_view, const std::string& text) { all.push_back(text); });
+std::string refusal_of(const Bytes& stored) try {
   const Kept<State> kept(stored);
-  return all;
+  return {};
+} catch (const std::invalid_argument& refusal) {
+  return refusal.what();
 }
 
 }  // namespace
@@ -131,11 +138,10 @@ TEST_CASE("changed state: generated bare values survive an upgrade, and a rollba
   }
 }
 
-TEST_CASE("changed state: a map that fits both the struct and its bare value is the struct, with a warning") {
+TEST_CASE("changed state: a map that fits both the struct and its bare value is refused") {
   using State = OnlyField<ByName<Seats>>;
   const auto stored = encode(ByName<Seats>{{"opera", {{"ada", 1}}}, {"value", {}}});
-  CHECK(Kept<State>(stored).state().value.empty());
-  CHECK(warnings_about<State>(stored).at(0).ends_with("though it may be a bare value"));
+  CHECK(refusal_of<State>(stored).contains("name 'opera' in ph_dropped"));
 }
 
 TEST_CASE("changed state: the mark of a bare value goes with its declaration") {
@@ -156,16 +162,46 @@ TEST_CASE("changed state: a struct that moves from a class without the declarati
   CHECK(Kept<BeginsAgain>(encode(Unrelated{100})).state().total == 100);
   CHECK(Kept<BeginsAgain>(encode(std::vector<std::string>{"a list"})).state().total == 7);
   for (const auto& lines : {std::vector<Line>(), {{"tea", 1}}})
-    CHECK(encode(Kept<Wrapper<std::vector<Line>>>(encode(std::tuple(lines))).state().value) == encode(lines));
+    CHECK(refusal_of<Wrapper<std::vector<Line>>>(encode(std::tuple(lines))).contains("ph_by_position"));
 }
 
-TEST_CASE("changed state: only a field that looks renamed causes a warning, at any depth") {
+TEST_CASE("changed state: only a field that looks renamed is refused, at any depth") {
   const auto stored = encode_named(Cart<Line>{{{1, {{"tea", 2}}}}});
-  const auto warnings = warnings_about<Cart<RenamedLine>>(stored);
-  REQUIRE(warnings.size() == 1);
-  CHECK(warnings[0].find("has the unknown field 'count' and lacks 'amount'") != std::string::npos);
-  CHECK(warnings_about<Cart<ShortLine>>(stored).empty());
-  CHECK(warnings_about<Cart<Line>>(encode_named(Cart<ShortLine>{{{1, {{"tea"}}}}})).empty());
+  const auto refusal = refusal_of<Cart<RenamedLine>>(stored);
+  CHECK(refusal.contains("has the unknown field 'count' and lacks 'amount'"));
+  CHECK((refusal.contains("ph_renamed") && refusal.contains("ph_dropped")));
+  CHECK(Kept<Cart<DeclaredLine>>(stored).state().lines.at(1).at(0).amount == 2);
+  CHECK(refusal_of<Cart<ShortLine>>(stored).empty());
+  CHECK(refusal_of<Cart<Line>>(encode_named(Cart<ShortLine>{{{1, {{"tea"}}}}})).empty());
+}
+
+TEST_CASE("changed state: after a deletion, a new field is refused only if the old value fits it") {
+  const auto stored = Kept<ShortLine>(encode_named(Line{"tea", 2})).record();
+  CHECK(Kept<NotedLine>(stored).state().sku == "tea");
+  CHECK(refusal_of<RenamedLine>(stored).contains("ph_dropped"));
+  CHECK(Kept<ReplacedLine>(stored).state().amount == 9);
+}
+
+TEST_CASE("changed state: a renamed field keeps its value through a rollback and another upgrade") {
+  Kept<DeclaredLine> upgraded(encode_named(Line{"tea", 2}));
+  ++upgraded.state().amount;
+  Kept<Line> rolled_back(upgraded.record());
+  CHECK(++rolled_back.state().count == 4);
+  CHECK(Kept<DeclaredLine>(rolled_back.record()).state().amount == 4);
+}
+
+TEST_CASE(
+    "changed state: a list fills the fields only if it has one element for each, or the class says so") {
+  CHECK(Kept<Three>(encode(Three{1, 2, 3})).state().c == 3);
+  const auto refusal = refusal_of<Three>(encode(std::vector{1, 2}));
+  CHECK((refusal.contains("ph_bare_value") && refusal.contains("ph_by_position")));
+  CHECK(encode(Kept<ThreeByPosition>(encode(std::vector{1, 2})).state()) == encode(Three{1, 2, 9}));
+  CHECK(refusal_of<ThreeByPosition>(encode(std::vector{1, 2, 3, 4})).contains("a list of 4 values"));
+}
+
+TEST_CASE("changed state: a moved state has its names, so a deleted field shifts no other") {
+  const auto moved = Kept<Three>(encode_named(Three{1, 2, 3})).handed_over();
+  CHECK(encode(Kept<LastTwo>(moved).state()) == encode(LastTwo{2, 3}));
 }
 
 }  // namespace changed_state_test

@@ -80,7 +80,7 @@ TEST_CASE(
     editor.fill(first.orders);
     const int marked = editor.serials();
     const bool is_stored = seed % 2 == 0;
-    auto bytes = is_stored ? encode_named(first) : encode(first);
+    auto bytes = encode_named(first);
     for (auto visits = editor.below(2) + 1; visits > 0; --visits) {
       test::Kept<Shop<OldOrder>> old(bytes);
       for (auto saves = editor.below(3) + 1; saves > 0; --saves) {

@@ -52,7 +52,7 @@ struct State {
 
 /// What the new class finds when the old one had it for a while.
 v2::State back_from_old(const v2::State& state, const std::function<void(v1::State&)>& work) {
-  test::Kept<v1::State> old(encode(state));
+  test::Kept<v1::State> old(encode_named(state));
   work(old.state());
   const auto back = decode<v2::State>(old.handed_over());
   REQUIRE(back);
@@ -120,7 +120,7 @@ TEST_CASE("a state with names is read, too, whatever else it names") {
 }
 
 TEST_CASE("a state that does not fit is an error that says where") {
-  CHECK_THROWS_WITH(test::Kept<v1::State>(encode(std::vector<int>{1})),
+  CHECK_THROWS_WITH(test::Kept<v1::State>(encode_named(std::map<std::string, int>{{"best", 1}})),
                     "payload does not fit State: best: expected an array or a map of fields");
 }
 

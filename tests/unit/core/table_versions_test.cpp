@@ -34,7 +34,7 @@ struct NewKey {
   }
 };
 // clang-format off
-struct OldPart { int gone = 0; int size = 0;   PROCESSHUB_FIELDS(gone, size) };
+struct OldPart { std::vector<int> gone{}; int size = 0; PROCESSHUB_FIELDS(gone, size) };
 struct NewPart { int size = 0; int weight = 0; PROCESSHUB_FIELDS(size, weight) };
 template <template <class, class> class In>
 struct OldItem { int left = 0; In<int, OldPart> parts{};                PROCESSHUB_FIELDS(left, parts) };
@@ -131,7 +131,7 @@ void change_at_random(Items& items, std::mt19937_64& random, bool with_negative_
   const auto change = [&](typename Items::mapped_type& item) {
     item.left = below(3);
     if constexpr (requires { item.price; }) item.price = below(100);
-    update(item.parts, below(2), [&](auto& part) { part = {below(9), below(9)}; });
+    update(item.parts, below(2), [&](auto& part) { part = {{below(9)}, below(9)}; });
   };
   const int what = below(20);
   Items other;

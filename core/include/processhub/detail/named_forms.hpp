@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "processhub/detail/contents.hpp"
+#include "processhub/detail/omitted_members.hpp"
 #include "processhub/forms.hpp"
 #include "processhub/payload.hpp"
 
@@ -165,8 +166,10 @@ void pack_named(NamedPacker& out, const T& value) {
   } else if constexpr (!kOfAnswers && !ReadByFields<T>) {
     out.pack(value);
   } else if constexpr (kHow == Naming::labelled) {
+    detail::reject_omitted_members<T>();
     detail::fields_of(value)([&](const auto&... field) { detail::pack_fields_labelled<T>(out, field...); });
   } else {
+    detail::reject_omitted_members<T>();
     detail::fields_of(value)(
         [&](const auto&... field) { detail::pack_fields_as_map<kHow, T>(out, field...); });
   }

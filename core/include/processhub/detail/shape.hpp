@@ -155,6 +155,7 @@ struct Shape {
   // What a record says about its stored versions.
   std::string_view bare_value{};  ///< ph_bare_value
   std::string_view dropped{};     ///< ph_dropped
+  bool is_by_position = false;    ///< ph_by_position
 };
 
 template <class T>
@@ -165,6 +166,7 @@ Shape with_stored_versions(Shape record) {
     record.bare_value = T::ph_bare_value;
   }
   if constexpr (requires { T::ph_dropped; }) record.dropped = T::ph_dropped;
+  if constexpr (requires { T::ph_by_position; }) record.is_by_position = T::ph_by_position;
   return record;
 }
 

@@ -2,7 +2,6 @@
 // keeps the fields that the class does not know. Belongs to worker.hpp. Turns of the worker only.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -21,39 +20,21 @@ namespace processhub::detail {
 /// old and new again loses nothing.
 struct StateAccess {
   /// The stored state as its class can read it; nothing if it needs no change. Throws if it has data, and
-  /// none of the fields of its class.
+  /// none of the fields of its class, or if the class could read it in two ways.
   PROCESSHUB_API static std::optional<Bytes> fit(ShapeOf shape, std::string_view stored);
-  /// `came` was loaded; `understood` is the same state as this class writes it.
+  /// Throws if a field of the fitted state looks renamed.
+  PROCESSHUB_API static void review(ShapeOf shape, std::string_view fitted);
+  /// `came` was loaded; `understood` is the same state as this class writes it. It throws like review().
   PROCESSHUB_API static void loaded(Worker& worker, ShapeOf shape, std::string_view came, Bytes understood,
                                     std::unique_ptr<const Bytes> borrowed = {});
   /// Adds the unknown fields, and remembers the result for the next time.
-  PROCESSHUB_API static Bytes complete(Worker& worker, ShapeOf shape, Bytes saved, bool is_named);
+  PROCESSHUB_API static Bytes complete(Worker& worker, ShapeOf shape, Bytes saved);
   /// Its structs are maps of their fields.
   PROCESSHUB_API static bool has_names(ShapeOf shape, std::string_view state);
   /// Some struct that is an array in `stored` has its names in `now`.
   PROCESSHUB_API static bool gains_names(std::string_view stored, std::string_view now);
   static bool keeps_named_fields(const Worker& worker) { return worker.newer_ && worker.newer_->is_named; }
 };
-
-/// While it lives, it gets the warnings about the states that this thread loads.
-class PROCESSHUB_API StateDoubts {
- public:
-  using Report = std::function<void(std::string_view struct_name, const std::string& text)>;
-  explicit StateDoubts(Report to);
-  StateDoubts(const StateDoubts&) = delete;
-  StateDoubts& operator=(const StateDoubts&) = delete;
-  ~StateDoubts();
-
-  const Report report;
-
- private:
-  const StateDoubts* outer_;
-};
-
-/// Such a struct always moves with its names, so that it cannot be taken for the former state.
-inline bool declares_former_state(const Shape& record) {
-  return !record.bare_value.empty() || record.dropped == "*";
-}
 
 /// The functions of WorkerClass for a class with state().
 template <class W, class State>
@@ -66,17 +47,16 @@ struct TypedState {
   }
   static State read(std::string_view bytes) {
     auto state = processhub::decode_state<State>(bytes);
-    if (!state) throw std::invalid_argument(state.error().message);
+    if (!state.ok()) throw std::invalid_argument(state.error().message);
     return std::move(*state);
   }
 
   static Bytes record(Worker& worker) {
-    return StateAccess::complete(worker, kShape, processhub::encode_named(of(worker)), true);
+    return StateAccess::complete(worker, kShape, processhub::encode_named(of(worker)));
   }
   static Bytes save(Worker& worker) {
     const UsesTableStorage tables(current_table_storage(), TableForm::complete);
-    if (StateAccess::keeps_named_fields(worker) || declares_former_state(kShape())) return record(worker);
-    return StateAccess::complete(worker, kShape, processhub::encode(of(worker)), false);
+    return record(worker);
   }
   static void load(Worker& worker, std::string_view stored) {
     const auto fitted = fit(stored);
@@ -97,13 +77,17 @@ struct TypedState {
   }
   static void merge(Worker& worker, std::string_view other) {
     const auto fitted = fit(other);
-    static_cast<W&>(worker).merge_state(read(fitted ? *fitted : other));
+    if (fitted) other = *fitted;
+    StateAccess::review(kShape, other);
+    static_cast<W&>(worker).merge_state(read(other));
   }
   static Result<void> check(std::string_view stored, UnknownName unknown) try {
     const ReadsState reading(unknown);
     const auto fitted = fit(stored);
-    const auto state = processhub::decode<State>(fitted ? *fitted : stored);
-    return state ? Result<void>() : state.error();
+    if (fitted) stored = *fitted;
+    if (const auto state = processhub::decode<State>(stored); !state.ok()) return state.error();
+    StateAccess::review(kShape, stored);
+    return {};
   } catch (const std::invalid_argument& refusal) {
     return {ErrorCode::no_such_message, refusal.what()};
   }
