@@ -68,6 +68,14 @@ Error start_failure(std::string_view why) {
   return {ErrorCode::start_failed, std::string(kCouldNotStart).append(why)};
 }
 
+Error child_failure(ErrorCode code, std::string_view id, std::string_view why) {
+  return {code, "child '" + std::string(id) + "' failed: " + std::string(why)};
+}
+
+bool is_child_failure(const Error& error) {
+  return !error.answered && has_phrase(error.message, "child '", "' failed: ");
+}
+
 bool may_quote_exception(const Error& error) {
   using enum ErrorCode;
   const auto code = code_before_final(error);

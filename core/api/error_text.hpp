@@ -23,6 +23,9 @@ inline constexpr const char* kStepFailed = "step_failed";
 std::string exception_text(std::string_view who, std::string_view what);
 /// `start_failed`, for a cause that a worker may have thrown.
 Error start_failure(std::string_view why);
+/// The error of a message to a child that is failed.
+Error child_failure(ErrorCode code, std::string_view id, std::string_view why);
+bool is_child_failure(const Error& error);
 /// Its text has such a mark. Older nodes and stored journals lack some marks, so certain codes count too,
 /// also after as_final().
 bool may_quote_exception(const Error& error);

@@ -15,13 +15,17 @@ namespace processhub::runtime {
 template <class Hub>
 class RequestHub : public HubAccess {
  public:
-  // -- HubAccess. That interface is released and cannot grow: a new verb calls submit().
+  // -- HubAccess
   void start_children(std::vector<ChildSpec> specs, StartOptions options, Then<StartResult> then) override {
     self().submit(request::Start{std::move(specs), std::move(options)}, std::move(then));
   }
   void stop_children(StopBy by, std::vector<std::string> values, StopOptions options,
                      Then<StopResult> then) override {
     self().submit(request::Stop{by, std::move(values), options}, std::move(then));
+  }
+  void erase_children(StopBy by, std::vector<std::string> values, StopOptions options,
+                      Then<StopResult> then) override {
+    self().submit(request::Stop{by, std::move(values), options, true}, std::move(then));
   }
   void migrate(std::string id, std::string node, ms timeout, Then<void> then) override {
     self().submit(request::Migrate{std::move(id), std::move(node), timeout}, std::move(then));

@@ -13,9 +13,9 @@ namespace {
 template <class Outcome>
 Outcome outcome_of(Result<Outcome> result, const char* what) {
   Outcome out;
-  if (result) out = std::move(*result);
-  if (!result) out.failure = result.error();
-  if (result && out.children.empty()) out.failure = Error{ErrorCode::invalid, what};
+  if (result.has_report()) out = std::move(*result);
+  if (!result.has_report()) out.failure = result.error();
+  if (result.has_report() && out.children.empty()) out.failure = Error{ErrorCode::invalid, what};
   if (out.failure) out.status = CallStatus::failed;
   return out;
 }
@@ -27,11 +27,21 @@ Asked<T> ask(WorkerContext& context, Verb verb, Args... args) {
   return Asked<T>(state);
 }
 
+Asked<StopResult> ask_to_end(WorkerContext& context, decltype(&HubAccess::stop_children) verb, StopBy by,
+                             std::vector<std::string> values) {
+  const auto state = std::make_shared<detail::AskedState<StopResult>>(context);
+  (context.hub().*verb)(by, std::move(values), {}, [state, by](Result<StopResult> result) {
+    if (result && result->children.empty() && by != StopBy::ids) return state->finish(std::move(*result));
+    state->finish(outcome_of(std::move(result), "a stop that names no children"));
+  });
+  return Asked<StopResult>(state);
+}
+
 }  // namespace
 
 void detail::report_unheard(WorkerContext& context, const Error& error) { context.unheard(error); }
 
-Asked<StartResult> WorkerContext::start_all(std::vector<ChildSpec> specs, StartOptions options) {
+Asked<StartResult> WorkerContext::start_children(std::vector<ChildSpec> specs, StartOptions options) {
   const auto state = std::make_shared<detail::AskedState<StartResult>>(*this);
   hub().start_children(std::move(specs), std::move(options), [state](Result<StartResult> result) {
     state->finish(outcome_of(std::move(result), "a start that names no children"));
@@ -40,13 +50,11 @@ Asked<StartResult> WorkerContext::start_all(std::vector<ChildSpec> specs, StartO
 }
 
 Asked<StopResult> WorkerContext::stop_by(StopBy by, std::vector<std::string> values) {
-  const auto state = std::make_shared<detail::AskedState<StopResult>>(*this);
-  const bool may_be_none = by != StopBy::ids;
-  hub().stop_children(by, std::move(values), {}, [state, may_be_none](Result<StopResult> result) {
-    if (result && result->children.empty() && may_be_none) return state->finish(std::move(*result));
-    state->finish(outcome_of(std::move(result), "a stop that names no children"));
-  });
-  return Asked<StopResult>(state);
+  return ask_to_end(*this, &HubAccess::stop_children, by, std::move(values));
+}
+
+Asked<StopResult> WorkerContext::erase_by(StopBy by, std::vector<std::string> values) {
+  return ask_to_end(*this, &HubAccess::erase_children, by, std::move(values));
 }
 
 Asked<void> WorkerContext::migrate(std::string_view id, std::string_view node,
@@ -54,7 +62,7 @@ Asked<void> WorkerContext::migrate(std::string_view id, std::string_view node,
   return ask<void>(*this, &HubAccess::migrate, std::string(id), std::string(node), timeout);
 }
 
-Asked<void> WorkerContext::update_all_metadata(std::string_view id, Metadata metadata) {
+Asked<void> WorkerContext::update_metadata(std::string_view id, Metadata metadata) {
   return ask<void>(*this, &HubAccess::update_metadata, std::string(id), std::move(metadata));
 }
 

@@ -201,9 +201,7 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   if (durable != nullptr) activity.undone = durable->undo();
   if (unhandled_) activity.undone.push_back(std::move(*unhandled_));
   // A durable worker's next activation finds its end in the record.
-  if (durable == nullptr &&
-      (ending.exit == protocol::WorkerExit::finished || ending.exit == protocol::WorkerExit::stop_self))
-    activity.exit_if_given_up = ending.exit;
+  if (durable == nullptr && protocol::is_own_end(ending.exit)) activity.exit_if_given_up = ending.exit;
   if (call_on_stop && cell_->begun.up && cell_->constructed() && !was_closed) {
     if (engine_.gate().closed()) {
       ending.why = "on_stop was skipped: this node does not know which children it may still run";

@@ -1,4 +1,4 @@
-// A durable child is erased when its parent is stopped, and not because its parent has gone in another way.
+// A durable child is erased when its parent is erased, and not because its parent has gone in another way.
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -25,10 +25,8 @@ class Family : public LedgerCluster {
     cluster.start("a", {{.id = "parent", .type = "ledger", .durable = durable_parent}});
     comes_to_rest();
   }
-  void start_child_at(const std::string& node, bool crashes_with_parent = false) {
-    ChildSpec spec{.id = "child", .type = "ledger", .parent = "parent", .durable = true};
-    spec.crashes_with_parent = crashes_with_parent;
-    cluster.start(node, {std::move(spec)});
+  void start_child_at(const std::string& node) {
+    cluster.start(node, {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
     comes_to_rest();
     REQUIRE(book(node, "child") == "1");
   }
@@ -48,7 +46,7 @@ TEST_CASE("durable families: a child comes back though its parent does not, and 
   CHECK(family.book("a", "child") == "2");
   family.cluster.start("a", {{.id = "parent", .type = "ledger"}});
   family.comes_to_rest();
-  family.cluster.stop("a", protocol::event::Select::ids, {"parent"});
+  family.cluster.erase("a", protocol::event::Select::ids, {"parent"});
   family.comes_to_rest();
   CHECK(family.book("a", "child") == "no_such_child");
 }
@@ -88,17 +86,14 @@ TEST_CASE("durable families: a child outlives a start of its parent that is undo
   CHECK(family.book("a", "child") == "2");
 }
 
-TEST_CASE("durable families: the end of all nodes is no crash of a parent, the end of its node is one") {
-  for (const bool all : {true, false}) {
-    CAPTURE(all);
-    Family family(1, true);
-    family.start_child_at("b", true);
-    family.cluster.migrate("a", "parent", "c");
-    family.comes_to_rest();
-    all ? family.only_a_is_back() : family.cluster.crash("c");
-    family.comes_to_rest();
-    CHECK(family.book("a", "child") == (all ? "2" : "no_such_child"));
-  }
+TEST_CASE("durable families: a durable child with crashes_with_parent is refused") {
+  Family family(1, true);
+  const auto& start = family.cluster.start(
+      "b",
+      {{.id = "child", .type = "ledger", .parent = "parent", .crashes_with_parent = true, .durable = true}});
+  family.comes_to_rest();
+  CHECK(start.error.value().code == ErrorCode::invalid);
+  CHECK(start.error.value().message.contains("crashes_with_parent"));
 }
 
 TEST_CASE("durable families: an edited file starts a plain parent anew, and spares its durable child") {
@@ -136,12 +131,12 @@ TEST_CASE(
   CHECK(family.book("a", "parent") == "2");
 }
 
-TEST_CASE("durable families: a child whose start crosses the stop of its parent ends too") {
+TEST_CASE("durable families: a child whose start crosses the erasure of its parent ends too") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
     Family family(seed, true);
     family.cluster.start("b", {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
-    family.cluster.stop("a", protocol::event::Select::ids, {"parent"});
+    family.cluster.erase("a", protocol::event::Select::ids, {"parent"});
     family.cluster.run_for(60s);
     CHECK(family.book("a", "child") == "no_such_child");
   }

@@ -158,8 +158,8 @@ bool confirmed(const Command& command, const Verb& verb) {
   if (verb.asks == nullptr || command.has("yes")) return true;
   if (verb.harms != nullptr && !verb.harms(command)) return true;
   const auto yes = confirm(verb.asks, verb.rule.name);
-  if (!yes) fail(yes.error(), kUsage, command.json);
-  return yes && *yes;
+  if (!yes.ok()) fail(yes.error(), kUsage, command.json);
+  return yes.ok() && *yes;
 }
 
 /// Nothing on that node may mean that its name is wrong.
@@ -318,7 +318,7 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   if (request->verb == "tag" || request->verb == "list")
     return show_list(*client, *request, command, verb, *security);
   if (request->verb == "dump") return show_dump(*client, *request, command, verb);
-  if (request->verb == "start" || request->verb == "stop")
+  if (request->verb == "start" || request->verb == "stop" || request->verb == "erase")
     return show_change(*client, *request, command, verb, *security);
 
   auto reply = ask_whole(*client, *request, command.timeout);

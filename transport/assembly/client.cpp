@@ -105,9 +105,9 @@ class Client::Impl {
     return assembly::start_in_parts(parts_of("start", kAnswerOnItsWay), std::move(arguments),
                                     std::move(specs), needs_all);
   }
-  Future<StopResult> stop(const char* what, Json value, const StopOptions& options) {
+  Future<StopResult> stop(const char* verb, const char* what, Json value, const StopOptions& options) {
     return assembly::stop_in_parts(
-        parts_of("stop", kAnswerOnItsWay),
+        parts_of(verb, kAnswerOnItsWay), parts_of("stop", kAnswerOnItsWay),
         Json{{what, std::move(value)}, {"timeout_ms", bounded(options.timeout).count()}});
   }
 
@@ -271,22 +271,33 @@ Future<StartResult> Client::ensure_child(ChildSpec spec, StartOptions options) {
 }
 Future<StopResult> Client::stop_children_of(std::string parent, StopOptions options) {
   if (!impl_) return runtime::MovedFrom();
-  return impl_->stop("parent", std::move(parent), options);
+  return impl_->stop("stop", "parent", std::move(parent), options);
 }
 Future<StopResult> Client::stop_children(std::vector<std::string> ids, StopOptions options) {
   if (!impl_) return runtime::MovedFrom();
-  return impl_->stop("ids", std::move(ids), options);
+  return impl_->stop("stop", "ids", std::move(ids), options);
 }
 Future<StopResult> Client::stop_child(std::string id, StopOptions options) {
   return stop_children({std::move(id)}, options);
 }
 Future<StopResult> Client::stop_by_prefix(std::string prefix, StopOptions options) {
   if (!impl_) return runtime::MovedFrom();
-  return impl_->stop("prefix", std::move(prefix), options);
+  return impl_->stop("stop", "prefix", std::move(prefix), options);
 }
 Future<StopResult> Client::stop_by_tag(std::string tag, StopOptions options) {
   if (!impl_) return runtime::MovedFrom();
-  return impl_->stop("tag", std::move(tag), options);
+  return impl_->stop("stop", "tag", std::move(tag), options);
+}
+Future<StopResult> Client::erase_children(std::vector<std::string> ids, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->stop("erase", "ids", std::move(ids), options);
+}
+Future<StopResult> Client::erase_child(std::string id, StopOptions options) {
+  return erase_children({std::move(id)}, options);
+}
+Future<StopResult> Client::erase_children_of(std::string parent, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->stop("erase", "parent", std::move(parent), options);
 }
 Future<void> Client::migrate(std::string id, std::string node, ms timeout) {
   if (!impl_) return runtime::MovedFrom();

@@ -38,6 +38,7 @@ class LongCall : public detail::FutureState<T>,
   }
 
  protected:
+  void use(AskPart ask) { ask_ = std::move(ask); }
   void ask(Bytes&& arguments, std::chrono::milliseconds timeout) {
     ask_(std::move(arguments), timeout, this->shared_from_this());
   }
@@ -47,7 +48,7 @@ class LongCall : public detail::FutureState<T>,
   /// Nothing: there is more to ask for.
   virtual std::optional<Result<T>> take(const Result<Bytes>& answer) = 0;
 
-  const AskPart ask_;
+  AskPart ask_;
   std::optional<Result<T>> whole_{};
 };
 
@@ -98,7 +99,7 @@ class StartCall final : public LongCall<StartResult> {
   std::optional<Result<StartResult>> take(const Result<Bytes>& answer) override {
     auto part = answer ? read_start(*answer) : answer.error();
     auto& children = all_.children;
-    if (part) {
+    if (part.has_report()) {
       all_.rolled_back = part->rolled_back;
       std::move(part->children.begin(), part->children.end(), std::back_inserter(children));
       if (order_.go_on({})) return std::nullopt;
@@ -123,14 +124,16 @@ class StartCall final : public LongCall<StartResult> {
 
 class StopCall final : public LongCall<StopResult> {
  public:
-  StopCall(AskPart ask, Json arguments)
-      : LongCall(std::move(ask)), order_(std::move(arguments), nullptr, kChildrenOfAPart) {}
+  StopCall(AskPart ask, AskPart ask_to_stop, Json arguments)
+      : LongCall(std::move(ask)),
+        ask_to_stop_(std::move(ask_to_stop)),
+        order_(std::move(arguments), nullptr, kChildrenOfAPart) {}
 
  private:
   void ask_next() override { ask(order_.next(), order_.time_left()); }
   std::optional<Result<StopResult>> take(const Result<Bytes>& answer) override {
     auto part = answer ? read_stop(*answer) : answer.error();
-    if (answer && !part && order_.ask_otherwise(part.error().code)) return std::nullopt;
+    if (answer && !part && lacks_erase(part.error().message)) return use(ask_to_stop_), std::nullopt;
     if (!part && all_.children.empty()) return part.error();
     if (!part)
       return Error{ErrorCode::unknown, "the stop was interrupted after " +
@@ -143,6 +146,7 @@ class StopCall final : public LongCall<StopResult> {
     return std::move(all_);
   }
 
+  AskPart ask_to_stop_;  ///< ROLLS_WITH_0_5
   PartOrder order_;
   StopResult all_{};
 };
@@ -169,8 +173,8 @@ Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<Chil
       ->begin();
 }
 
-Future<StopResult> stop_in_parts(AskPart ask, Json arguments) {
-  return std::make_shared<StopCall>(std::move(ask), std::move(arguments))->begin();
+Future<StopResult> stop_in_parts(AskPart ask, AskPart ask_to_stop, Json arguments) {
+  return std::make_shared<StopCall>(std::move(ask), std::move(ask_to_stop), std::move(arguments))->begin();
 }
 
 }  // namespace processhub::assembly

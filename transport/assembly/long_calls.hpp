@@ -18,6 +18,7 @@ Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::c
 /// `arguments`: without the specs. Nothing is sent if one of them is wrong. `needs_all`: it is an error
 /// unless all run.
 Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs, bool needs_all);
-Future<StopResult> stop_in_parts(AskPart ask, Json arguments);
+/// `ask_to_stop`: for a node that lacks_erase().
+Future<StopResult> stop_in_parts(AskPart ask, AskPart ask_to_stop, Json arguments);
 
 }  // namespace processhub::assembly

@@ -186,18 +186,20 @@ class PROCESSHUB_API Client {
   Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body);
   Result<void> broadcast_raw(std::string_view tag, std::string_view message, Bytes body);
 
-  Future<StartResult> start_children(std::vector<ChildSpec> specs,
-                                     StartOptions options = detail::default_start_options());
-  Future<StartResult> start_child(ChildSpec spec, StartOptions options = detail::default_start_options());
+  Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options = {});
+  Future<StartResult> start_child(ChildSpec spec, StartOptions options = {});
   Future<StopResult> stop_children(std::vector<std::string> ids, StopOptions options = {});
   Future<StopResult> stop_child(std::string id, StopOptions options = {});
   Future<StopResult> stop_by_prefix(std::string prefix, StopOptions options = {});
   Future<StopResult> stop_by_tag(std::string tag, StopOptions options = {});
   Future<StopResult> stop_children_of(std::string parent, StopOptions options = {});
+  /// As Hub::erase_children.
+  Future<StopResult> erase_children(std::vector<std::string> ids, StopOptions options = {});
+  Future<StopResult> erase_child(std::string id, StopOptions options = {});
+  Future<StopResult> erase_children_of(std::string parent, StopOptions options = {});
   /// As Hub::ensure_children.
-  Future<StartResult> ensure_children(std::vector<ChildSpec> specs,
-                                      StartOptions options = detail::default_start_options());
-  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = detail::default_start_options());
+  Future<StartResult> ensure_children(std::vector<ChildSpec> specs, StartOptions options = {});
+  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = {});
   Future<void> migrate(std::string id, std::string node, ms timeout = ms(10'000));
   Future<void> update_metadata(std::string id, const Metadata& metadata, ms timeout = kPatience);
   /// The asked node's cluster and the one behind this address become one, as with Hub::join.

@@ -29,6 +29,8 @@ class HubAccess {
   virtual void start_children(std::vector<ChildSpec> specs, StartOptions options, Then<StartResult> then) = 0;
   virtual void stop_children(StopBy by, std::vector<std::string> values, StopOptions options,
                              Then<StopResult> then) = 0;
+  virtual void erase_children(StopBy by, std::vector<std::string> values, StopOptions options,
+                              Then<StopResult> then) = 0;
   virtual void migrate(std::string id, std::string node, ms timeout, Then<void> then) = 0;
   virtual void update_metadata(std::string id, Metadata metadata, Then<void> then) = 0;
   virtual void restart_child(std::string id, Then<void> then) = 0;
@@ -47,13 +49,7 @@ class HubAccess {
   virtual std::vector<ChildInfo> children_of(std::string_view parent) const = 0;
   virtual std::vector<NodeInfo> nodes(bool include_local, bool include_down) const = 0;
   virtual HubStatus status() const = 0;
-  /// Not pure, for implementations that were written before it.
-  virtual std::vector<ChildInfo> by_metadata(const Metadata& wanted) const {
-    auto all = list(Scope::global);
-    std::erase_if(all,
-                  [&](const ChildInfo& child) { return !detail::includes(child.spec.metadata, wanted); });
-    return all;
-  }
+  virtual std::vector<ChildInfo> by_metadata(const Metadata& wanted) const = 0;
 };
 
 }  // namespace processhub

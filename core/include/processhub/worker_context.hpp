@@ -39,14 +39,6 @@ using TimerId = std::uint64_t;
 using MonitorId = std::uint64_t;
 
 namespace detail {
-/// False for values that g++ 12 breaks if they are temporaries of a co_await expression.
-template <class M>
-inline constexpr bool kMayBeAwaitedUnnamed =
-#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
-    std::is_lvalue_reference_v<M> || std::is_trivially_destructible_v<M>;
-#else
-    true;
-#endif
 class SleepAwait;
 class SavedAwait;
 }  // namespace detail
@@ -129,9 +121,6 @@ class PROCESSHUB_API WorkerContext {
   template <class R = detail::DeducedAnswer, class M>
   Asked<detail::AnswerTo<R, M>> call(std::string_view to, M&& message, const CallOptions& options) {
     using Answer = detail::AnswerTo<R, M>;
-    static_assert(detail::kMayBeAwaitedUnnamed<M>,
-                  "g++ 12 destroys temporaries like this one twice inside co_await: give the message a name, "
-                  "`const Take take{...}; co_await ctx().call<R>(to, take)`");
     using Message = std::remove_cvref_t<M>;
     const auto state = std::make_shared<detail::AskedState<Answer>>(*this);
     call_raw(to, message_name<Message>(), processhub::encode<Message>(message), options,
@@ -152,7 +141,8 @@ class PROCESSHUB_API WorkerContext {
     const auto child = lookup(to);
     for (const auto& instance : child ? child->instances : std::vector<Instance>())
       if (instance.state == InstanceState::running)
-        answers->push_back(detail::unasked<Answer>(instance.ref.node));
+        answers->push_back(
+            {instance.ref.node, Error{ErrorCode::unknown, "the request has not been made yet"}});
     *open = answers->size();
     if (answers->empty()) state->finish(no_instance(to));
     for (std::size_t i = 0; i < answers->size(); ++i) {
@@ -165,22 +155,14 @@ class PROCESSHUB_API WorkerContext {
     return Asked<InstanceAnswers<Answer>>(state);
   }
   /// As Hub::find. It sees this worker's earlier changes, except those of an open transaction.
-  template <class V = NoView, class Options = FindOptions>
-  Asked<ViewPage<V>> find(std::string_view type, Options&& options) {
-    static_assert(detail::kMayBeAwaitedUnnamed<Options>,
-                  "g++ 12 destroys a braced temporary inside co_await twice: give it a name, `const "
-                  "ph::FindOptions open{...}; co_await ctx().find<V>(type, open)`");
+  template <class V = NoView>
+  Asked<ViewPage<V>> find(std::string_view type, const FindOptions& options = {}) {
     auto [id, message, body] = detail::find_call_for<V>(type, options);
     const auto state = std::make_shared<detail::AskedState<ViewPage<V>>>(*this);
     call_raw(id, message, std::move(body), {.timeout = options.timeout}, [state](Result<Bytes> page) {
       state->template finish<&detail::decode_page<V>>(std::move(page));
     });
     return Asked<ViewPage<V>>(state);
-  }
-  template <class V = NoView>
-  Asked<ViewPage<V>> find(std::string_view type) {
-    const FindOptions all;
-    return find<V>(type, all);
   }
 
   /// `co_await ctx().sleep(20ms);`
@@ -194,19 +176,15 @@ class PROCESSHUB_API WorkerContext {
   /// durable worker `work` starts when all earlier changes are stored, but in a transactional handler at
   /// once.
   template <class Work>
-  auto blocking(Work&& work) PROCESSHUB_DETAIL_MUTABLE {
+  auto blocking(Work&& work) {
     detail::reject_task<std::decay_t<Work>>();
-    static_assert(
-        detail::kMayBeAwaitedUnnamed<Work>,
-        "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or give "
-        "the lambda a name, `auto get = [url] {...}; co_await ctx().blocking(get)`");
     constexpr bool only_fails = std::is_same_v<detail::WorkValue<Work>, Error>;
     static_assert(
         !only_fails,
         "a blocking function returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
     if constexpr (only_fails)
       return detail::start_blocking(*link(), [] {});
-    else if constexpr (PROCESSHUB_DETAIL_LEVEL_5 && detail::kCapturesReferences<std::decay_t<Work>>)
+    else if constexpr (detail::kCapturesReferences<std::decay_t<Work>>)
       return detail::BorrowingOperation(detail::start_blocking(*link(), std::forward<Work>(work)));
     else
       return detail::start_blocking(*link(), std::forward<Work>(work));
@@ -216,8 +194,6 @@ class PROCESSHUB_API WorkerContext {
   template <class T = void, class Start>
   WorkerOperation<T> completion(Start&& start,
                                 std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
-    static_assert(detail::kMayBeAwaitedUnnamed<Start>,
-                  "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference");
     detail::reject_task<Start, WorkerCompletion<T>>();
     return detail::start_completion<T>(*link(), std::forward<Start>(start), timeout);
   }
@@ -245,10 +221,15 @@ class PROCESSHUB_API WorkerContext {
     return every(period, detail::spawning(std::move(action)));
   }
   virtual void cancel(TimerId timer) = 0;
-  /// A normal end after this turn: a permanent child starts again, a transient or temporary one is removed.
+  /// A normal end after this turn: a permanent child starts again, an entity becomes dormant, and any other
+  /// child ends as by stop_self().
   virtual void finish() = 0;
-  /// Removes the child for good after this turn, whatever its restart kind.
+  /// Removes an ordinary child after this turn, whatever its restart kind; its durable children live on. It
+  /// erases nothing: a durable child becomes `failed`, and the turn of a durable entity fails.
   virtual void stop_self() = 0;
+  /// Removes the child with all its descendants, or the entity, after this turn, and erases their stored
+  /// state.
+  virtual void erase_self() = 0;
 
   /// To all subscribers of a matching pattern, on all nodes. For each durable subscription that matches, it
   /// is also a send(). A name that is no topic, a body that is too large, or a receiver's id that is too long
@@ -300,31 +281,16 @@ class PROCESSHUB_API WorkerContext {
   // -- what a Hub offers. Nothing here blocks, and all of it works from on_start on. Requests about one child
   // keep their order, except that a start waits for child_data hooks: an ensure after a stop starts it again.
   /// Starts the child, or waits until it runs if it lives already; one that had failed is tried again.
-  template <class Spec = ChildSpec>
-  Asked<StartResult> ensure_child(Spec&& spec) {
-    return start_all({named<Spec>(spec)}, ensuring());
-  }
-  template <class Specs = std::vector<ChildSpec>>
-  Asked<StartResult> ensure_children(Specs&& specs) {
-    return start_all(named<Specs>(specs), ensuring());
+  Asked<StartResult> ensure_child(ChildSpec spec) { return ensure_children({std::move(spec)}); }
+  Asked<StartResult> ensure_children(std::vector<ChildSpec> specs) {
+    return start_children(std::move(specs), {.ensure = true});
   }
   /// A child that lives already is an error.
-  template <class Spec = ChildSpec>
-  Asked<StartResult> start_child(Spec&& spec) {
-    return start_all({named<Spec>(spec)}, {});
-  }
-  template <class Specs = std::vector<ChildSpec>>
-  Asked<StartResult> start_children(Specs&& specs) {
-    return start_all(named<Specs>(specs), {});
-  }
-  template <class Specs = std::vector<ChildSpec>, class Options = StartOptions>
-  Asked<StartResult> start_children(Specs&& specs, Options&& options) {
-    return start_all(named<Specs>(specs), named<Options>(options));
-  }
+  Asked<StartResult> start_child(ChildSpec spec) { return start_children({std::move(spec)}); }
+  Asked<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options = {});
   Asked<StopResult> stop_child(std::string_view id) { return stop_by(StopBy::ids, {std::string(id)}); }
-  template <class Ids = std::vector<std::string>>
-  Asked<StopResult> stop_children(Ids&& ids) {
-    return stop_by(StopBy::ids, named<Ids>(ids));
+  Asked<StopResult> stop_children(std::vector<std::string> ids) {
+    return stop_by(StopBy::ids, std::move(ids));
   }
   Asked<StopResult> stop_by_prefix(std::string_view prefix) {
     return stop_by(StopBy::prefix, {std::string(prefix)});
@@ -334,12 +300,17 @@ class PROCESSHUB_API WorkerContext {
   Asked<StopResult> stop_children_of(std::string_view parent) {
     return stop_by(StopBy::parent, {std::string(parent)});
   }
+  /// As Hub::erase_children.
+  Asked<StopResult> erase_children(std::vector<std::string> ids) {
+    return erase_by(StopBy::ids, std::move(ids));
+  }
+  Asked<StopResult> erase_child(std::string_view id) { return erase_by(StopBy::ids, {std::string(id)}); }
+  Asked<StopResult> erase_children_of(std::string_view parent) {
+    return erase_by(StopBy::parent, {std::string(parent)});
+  }
   Asked<void> migrate(std::string_view id, std::string_view node,
                       std::chrono::milliseconds timeout = std::chrono::seconds(10));
-  template <class Data = Metadata>
-  Asked<void> update_metadata(std::string_view id, Data&& metadata) {
-    return update_all_metadata(id, named<Data>(metadata));
-  }
+  Asked<void> update_metadata(std::string_view id, Metadata metadata);
   Asked<void> restart_child(std::string_view id);
   Asked<void> join(std::string_view endpoint, std::chrono::milliseconds timeout = std::chrono::seconds(10));
   Asked<void> forget(std::string_view node);
@@ -350,7 +321,7 @@ class PROCESSHUB_API WorkerContext {
     hub().dispatch(std::string(name), std::move(body), scope, priority);
   }
 
-  detail::Found<ChildInfo> lookup(std::string_view id) PROCESSHUB_DETAIL_MUTABLE { return hub().lookup(id); }
+  detail::Found<ChildInfo> lookup(std::string_view id) { return hub().lookup(id); }
   std::vector<ChildInfo> list(Scope scope = Scope::global) { return hub().list(scope); }  ///< sorted by id
   std::vector<ChildInfo> by_tag(std::string_view tag) { return hub().by_tag(tag); }
   std::vector<ChildInfo> by_metadata(const Metadata& wanted) { return hub().by_metadata(wanted); }
@@ -427,25 +398,11 @@ class PROCESSHUB_API WorkerContext {
   static void end_tasks(Worker& worker) { worker.tasks_.reset(); }
 
  private:
-  /// `Given`: as it was given, a reference or not.
-  template <class Given>
-  static const std::remove_cvref_t<Given>& named(const std::remove_cvref_t<Given>& value) {
-    static_assert(detail::kMayBeAwaitedUnnamed<Given> || !std::is_aggregate_v<std::remove_cvref_t<Given>>,
-                  "g++ 12 destroys a braced temporary inside co_await twice: give it a name, `const "
-                  "ph::ChildSpec spec{...}; co_await ctx().ensure_child(spec)`");
-    return value;
-  }
-  static StartOptions ensuring() {
-    StartOptions options;
-    options.ensure = true;
-    return options;
-  }
   static Error no_instance(std::string_view id) {
     return {ErrorCode::no_such_child, "no instance of '" + std::string(id) + "' runs"};
   }
-  Asked<StartResult> start_all(std::vector<ChildSpec> specs, StartOptions options);
   Asked<StopResult> stop_by(StopBy by, std::vector<std::string> values);
-  Asked<void> update_all_metadata(std::string_view id, Metadata metadata);
+  Asked<StopResult> erase_by(StopBy by, std::vector<std::string> values);
 };
 
 namespace detail {

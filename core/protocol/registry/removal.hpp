@@ -13,6 +13,7 @@ enum class Removal : std::uint8_t {
   start_abandoned,
   node_lost,
   outdated_in_file,
+  config_files,
   // The store has no row of this uid to erase any more.
   settled_by_store,
   // These erase.
@@ -21,7 +22,6 @@ enum class Removal : std::uint8_t {
   with_parent,
   rolled_back,
   first_start_failed,
-  config_files,
   removed_elsewhere,
   entity_stopped,
   entity_ended,
@@ -35,21 +35,19 @@ inline std::string erasure_text(Removal cause) {
   const auto text = [](const char* why) { return std::string("erased from the store, because ") + why; };
   switch (cause) {
     case Removal::stopped:
-      return text("it or an ancestor was stopped");
+      return text("it or an ancestor was erased");
     case Removal::finished:
-      return text("it or an ancestor has finished: by finish, stop_self, or the crash of a temporary child");
+      return text("it or an ancestor has called erase_self");
     case Removal::with_parent:
-      return text("its parent has ended");
+      return text("its start has crossed the erasure of its parent");
     case Removal::rolled_back:
       return text("its start was rolled back");
     case Removal::first_start_failed:
       return text("its first start has failed");
-    case Removal::config_files:
-      return text("its section in the config files was removed or has another type");
     case Removal::entity_stopped:
-      return text("it was stopped or reset");
+      return text("it was erased or reset");
     case Removal::entity_ended:
-      return text("it has called stop_self");
+      return text("it has called erase_self");
     case Removal::keep_passed:
       return text("its keep has passed");
     default:

@@ -1,7 +1,7 @@
 // Families: children that belong to others, where nobody asks for a stop. (What a stop takes along is the
 // business of Requests.) A crash ends those that crash with their parent, and what has lost its parent ends:
 // it was started on one side while the parent was stopped on the other. A durable child ends only if this
-// node has stopped its parent: the parent may also have gone with all nodes, or by a start that failed.
+// node has erased its parent.
 #pragma once
 
 #include <map>
@@ -12,6 +12,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/durable/change_feed.hpp"
 #include "core/protocol/registry/registry.hpp"
+#include "core/protocol/report.hpp"
 #include "core/protocol/requests/requests.hpp"
 
 namespace processhub::protocol {
@@ -21,10 +22,8 @@ class Families {
   Families(Context& context, Registry& registry, Requests& requests, ChangeFeed& feed)
       : ctx_(context), registry_(registry), requests_(requests), feed_(feed) {}
 
-  /// The parent's active worker has thrown, or its node is lost. Durable children are erased only if it is
-  /// certain that the parent was running then. `is_silent`: its node may only be unreachable, which erases no
-  /// durable child that has not asked for it.
-  void on_crashed(const std::string& parent, bool was_up, bool is_silent = false);
+  /// The parent's active worker has thrown, or its node is lost.
+  void on_crashed(const std::string& parent);
   /// For a node that cannot ask the store: the parents that are missing now may be durable, so their children
   /// do not end here until the parent has appeared.
   void await_missing_parents();
@@ -32,6 +31,7 @@ class Families {
   void on_inserted(const std::vector<std::string>& ids);
   /// These have ceased to be.
   void on_removed(const std::vector<std::string>& ids);
+  void list(std::vector<Concern>& out) const;
   /// `knows_all`: nobody's news are missing here.
   void tick(bool knows_all);
   Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
@@ -48,6 +48,7 @@ class Families {
   ChangeFeed& feed_;
   std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
   std::set<std::string> awaited_{};
+  std::set<std::string> outliving_{};  ///< durable children that are stored with crashes_with_parent
   Time look_due_{kNever};
 };
 

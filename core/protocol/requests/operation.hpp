@@ -21,6 +21,9 @@ namespace processhub::protocol {
 class StartOperation;
 class StopOperation;
 
+/// How a child and its family end. Only `erase` ends a durable child.
+enum class Ending : std::uint8_t { stop, erase };
+
 /// What a request does to the other open requests.
 class OpenRequests {
  public:
@@ -60,13 +63,23 @@ struct RequestServices {
   const StopEntity stop_entity;
   const RestartHere restart_here;
   StoppingChildren stopping{ctx, registry, membership};
-  RecentStops recent{durables.feed().has_store()};
+  RecentStops stopped{durables.feed().has_store()};  ///< also those that were erased
+  RecentStops erased{durables.feed().has_store()};   ///< only an erased parent takes durable children along
   RequestWaits waits{};
   RequestOrder order{waits};
   Acknowledged acknowledged{};  ///< as of this slice
 
   /// The id has the form of an entity's, and no child has it.
   bool is_entity(std::string_view id) const;
+  /// Remembers the id, or the child, for the children whose start crosses its end.
+  void note_end(std::string_view id, Ending ending) {
+    stopped.add(id, ctx.now);
+    if (ending == Ending::erase) erased.add(id, ctx.now);
+  }
+  void note_end(const Uid& uid, Ending ending) {
+    stopped.add_child(uid, ctx.now);
+    if (ending == Ending::erase) erased.add_child(uid, ctx.now);
+  }
   /// This node has the rows that `node` had when it got the publication, or `node` is down.
   bool has_reported(NodeId node, std::uint64_t publication) const {
     return !membership.is_up(node) || sync.has_rows_after(node, publication);

@@ -1,5 +1,5 @@
-// RecentStops: the ids that were stopped on this node, or finished here, in the last minutes. A durable child
-// whose start has crossed the stop of its parent is recognised by this, and ends too. Loop thread.
+// RecentStops: the ids that were stopped on this node, or finished here, in the last minutes. A child whose
+// start has crossed the stop of its parent is recognised by this, and ends too. Loop thread.
 #pragma once
 
 #include <chrono>

@@ -7,15 +7,29 @@
 
 namespace processhub::protocol {
 
-void Requests::end_family(const std::string& id) {
-  add<StopOperation>(event::submitted(0, request::Stop{event::Select::ids, {id}}), StopOrigin::finished,
-                     false);
+void Requests::on(event::StopChildren stop) {
+  if (stop.select != event::Select::ids && (stop.values.empty() || stop.values.front().empty()))
+    return hub_.ctx.emit(effect::CompleteStop{
+        stop.token,
+        Error{ErrorCode::invalid, "the prefix, tag or parent is empty: name the children by id"}});
+  add<StopOperation>(std::move(stop), StopOrigin::user);
 }
 
-void Requests::end_with_parent(Child& child, bool spares_durable) {
+bool Requests::end_family(const Child& child, Ending ending) {
+  const auto& id = child.spec->spec.id;
+  hub_.note_end(id, ending);
+  hub_.note_end(child.uid, ending);
+  if (!has_family(id)) return false;
+  add<StopOperation>(event::submitted(0, request::Stop{.values = {id}, .erases = ending == Ending::erase}),
+                     StopOrigin::finished);
+  return true;
+}
+
+void Requests::end_with_parent(Child& child, Ending ending) {
   if (is_stopping(child)) return;
-  if (!has_family(child.spec->spec.id)) return remove_with_parent(hub_, child, spares_durable);
-  add<StopOperation>(event::submitted(0, request::Stop{}), StopOrigin::with_parent, spares_durable)
+  if (!has_family(child.spec->spec.id)) return remove_with_parent(hub_, child, ending);
+  add<StopOperation>(event::submitted(0, request::Stop{.erases = ending == Ending::erase}),
+                     StopOrigin::with_parent)
       .begin_with(child);
 }
 
@@ -23,7 +37,7 @@ RequestId Requests::end_all(std::vector<std::string> ids) {
   StopOptions options;
   options.timeout += std::chrono::milliseconds(ids.size());
   add<StopOperation>(event::submitted(0, request::Stop{event::Select::ids, std::move(ids), options}),
-                     StopOrigin::config_files, true);
+                     StopOrigin::config_files);
   return last_id_;
 }
 
@@ -180,7 +194,8 @@ void Requests::advance(RequestId id, std::size_t& budget) {
 }
 
 void Requests::tick() {
-  hub_.recent.expire(hub_.ctx.now);
+  hub_.stopped.expire(hub_.ctx.now);
+  hub_.erased.expire(hub_.ctx.now);
   hub_.stopping.tick();
 }
 

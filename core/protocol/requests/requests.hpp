@@ -33,7 +33,7 @@ class Requests final : public OpenRequests {
              std::move(restart_here)} {}
 
   void on(event::StartChildren start) { add<StartOperation>(std::move(start)); }
-  void on(event::StopChildren stop) { add<StopOperation>(std::move(stop), StopOrigin::user, false); }
+  void on(event::StopChildren stop);
   void on(event::UpdateMetadata update) {
     add<ChangeOperation>(update.token, std::move(update.id), std::move(update.metadata));
   }
@@ -41,11 +41,12 @@ class Requests final : public OpenRequests {
     add<ChangeOperation>(restart.token, std::move(restart.id), std::nullopt);
   }
   void on(event::MigrateChild migrate) { add<MoveOperation>(std::move(migrate)); }
-  /// The child has ended for good: its descendants are stopped, then it is removed.
-  void end_family(const std::string& id);
+  /// The child has ended for good. False: it has no family, and may be removed at once. Otherwise its
+  /// descendants are stopped first.
+  bool end_family(const Child& child, Ending ending);
   /// The same for a child whose parent has crashed or is gone.
-  void end_with_parent(Child& child, bool spares_durable);
-  /// Stops children to match the config files. It takes no durable descendant along.
+  void end_with_parent(Child& child, Ending ending);
+  /// Stops children to match the config files. It ends no durable child.
   RequestId end_all(std::vector<std::string> ids);
   /// That stop has found the child of each of its ids.
   bool has_begun(RequestId id) { return find_stop(id) == nullptr || find_stop(id)->has_begun(); }
@@ -86,7 +87,8 @@ class Requests final : public OpenRequests {
     return hub_.registry.parents().contains(id) || hub_.stopping.has_children_of(id);
   }
   StoppingChildren& stopping() { return hub_.stopping; }
-  RecentStops& recent_stops() { return hub_.recent; }
+  /// The children that have recently ended in this way. Those that were erased count as stopped too.
+  RecentStops& recently(Ending ending) { return ending == Ending::erase ? hub_.erased : hub_.stopped; }
 
  private:
   using Any = OneOf<StartOperation, StopOperation, MoveOperation, ChangeOperation>;

@@ -137,6 +137,10 @@ void StartOperation::begin_item() {
   if (hub_->is_entity(spec.id))
     return items_.end(at,
                       Error{ErrorCode::invalid, "'" + spec.id + "' is an entity: a message activates it"});
+  if (options_.ensure) {
+    items_[at].is_durable = spec.durable;
+    items_[at].type = local_hash(spec.type);
+  }
   auto* living = options_.check_existing || options_.ensure ? hub_->registry.winner(spec.id) : nullptr;
   if (living == nullptr) return create(at, std::move(spec));
   if (!options_.ensure)
@@ -183,6 +187,13 @@ void StartOperation::create(std::size_t at, ChildSpec&& spec) {
 /// The item is done when this child runs, whoever started it. A failed child is tried again, unless it is in
 /// quarantine.
 void StartOperation::follow(std::size_t at, Child& child) {
+  const auto& kind = *child.spec->spec.kind;
+  if (kind.durable != items_[at].is_durable || local_hash(kind.type) != items_[at].type)
+    return items_.end(
+        at, Error{ErrorCode::invalid, "child '" + items_.id_of(at) + "' exists with the type '" + kind.type +
+                                          "' and is " + (kind.durable ? "durable" : "not durable") +
+                                          ", unlike this spec: " + (kind.durable ? "erase" : "stop") +
+                                          " that child first"});
   items_.bind(at, child.uid);
   items_[at].followed = true;
   hub_->open.follow(id_, child.uid);

@@ -36,6 +36,8 @@ class StartOperation : public Operation {
  private:
   struct Item : ChildItem {
     bool announced = false;  ///< pre_children_start has named it
+    bool is_durable = false;
+    std::uint64_t type = 0;  ///< a hash; only an `ensure` has these two
   };
 
   Progress begin(std::size_t& budget);

@@ -14,25 +14,24 @@ namespace processhub::protocol {
 namespace {
 
 Error id_is_taken(const std::string& id) {
-  return {ErrorCode::moved, "another child now has the id '" + id + "': retry the stop"};
+  return {ErrorCode::moved, "another child now has the id '" + id + "': retry the request"};
 }
 
 }  // namespace
 
-void remove_with_parent(RequestServices& hub, const Child& child, bool spares_durable) {
+void remove_with_parent(RequestServices& hub, const Child& child, Ending ending) {
+  PH_CHECK(ending == Ending::erase || !child.durable());
   hub.ctx.note(LogPart::children, LogLevel::info, "ended with its parent", child.spec->spec.id);
-  if (!spares_durable) {
-    hub.recent.add(child.spec->spec.id, hub.ctx.now);
-    hub.recent.add_child(child.uid, hub.ctx.now);
-  }
+  hub.note_end(child.spec->spec.id, ending);
+  hub.note_end(child.uid, ending);
   hub.sync.remove_spec(Uid(child.uid), Removal::with_parent);
 }
 
 StopOperation::StopOperation(RequestServices& hub, RequestId id, event::StopChildren&& stop,
-                             StopOrigin origin, bool spares_durable)
+                             StopOrigin origin)
     : Operation(hub, id, stop.token, hub.ctx.now + stop.options.timeout),
       origin_(origin),
-      spares_durable_(spares_durable),
+      ending_(stop.erases ? Ending::erase : Ending::stop),
       select_(stop.select),
       ids_(std::move(stop.values)),
       began_(hub.ctx.now) {
@@ -98,7 +97,8 @@ bool StopOperation::begin(std::size_t& budget) {
 
 /// Only a user's stop waits for earlier requests, because those may be waiting for the others.
 bool StopOperation::select_ids(std::size_t& budget) {
-  for (; budget > 0 && next_ < ids_.size(); --budget, ++next_) {
+  for (; budget > 0 && next_ < ids_.size(); ++next_) {
+    --budget;
     if (const auto soon = next_ + kPrefetchAhead; soon < ids_.size()) {
       seen_.prefetch(ids_[soon]);
       hub_->registry.expect(ids_[soon]);
@@ -108,7 +108,9 @@ bool StopOperation::select_ids(std::size_t& budget) {
           id_, next_, ids_.size(), [this](std::size_t at) -> const auto& { return ids_[at]; });
       return family_.is_searching();
     }
-    if (seen_.insert(ids_[next_])) select(ids_[next_]);
+    // The search for a durable child may take several slices.
+    const bool is_next = std::exchange(is_selecting_, false) || seen_.insert(ids_[next_]);
+    if (is_next && !select(ids_[next_], budget)) return is_selecting_ = true;
   }
   has_begun_ = next_ == ids_.size() && !family_.is_searching();
   return true;
@@ -136,34 +138,53 @@ void StopOperation::select_children_of(const std::string& parent, std::size_t& b
   }
   const auto slots = registry.children_of(parent, static_cast<Slot>(next_), budget);
   for (const auto slot : slots) {
-    --budget;
-    select(std::string(registry.at(slot)->spec->spec.id));
+    if (budget == 0 || !select(std::string(registry.at(slot)->spec->spec.id), --budget)) return;
     next_ = slot + 1;
   }
   has_begun_ = slots.empty() && budget > 0 && !family_.is_searching();
 }
 
 void StopOperation::select_matching(std::size_t& budget) {
-  const bool is_complete = in_slices(next_, hub_->registry.slot_end(), budget, [&](std::size_t slot) {
-    const auto* child = hub_->registry.at(static_cast<Slot>(slot));
-    if (child == nullptr || !child->spec || child->is_entity()) return;
+  for (; budget > 0 && next_ < hub_->registry.slot_end(); ++next_) {
+    --budget;
+    const auto* child = hub_->registry.at(static_cast<Slot>(next_));
+    if (child == nullptr || !child->spec || child->is_entity()) continue;
     const auto& spec = child->spec->spec;
-    if (matches(spec.id, *spec.kind)) select(std::string(spec.id));
-  });
-  has_begun_ = is_complete && !family_.is_searching();
+    if (matches(spec.id, *spec.kind) && !select(std::string(spec.id), budget)) return;
+  }
+  has_begun_ = next_ >= hub_->registry.slot_end() && !family_.is_searching();
 }
 
-void StopOperation::select(const std::string& id) {
-  if (hub_->is_entity(id)) return stop_entity(id);
+bool StopOperation::select(const std::string& id, std::size_t& budget) {
+  const bool may_refuse = is_by_user() && ending_ == Ending::stop;
+  if (hub_->is_entity(id)) {
+    const bool is_durable = hub_->placement.facts().partitions().kind_of(id) == EntityKind::durable;
+    return may_refuse && is_durable ? refuse(id, id) : stop_entity(id), true;
+  }
+  if (may_refuse && !durable_search_.run(hub_->registry, id, budget)) return false;
+  if (may_refuse && !durable_search_.found().empty()) return refuse(id, durable_search_.found()), true;
   const auto slots = hub_->registry.all_of(id);
-  if (slots.empty()) return check_unknown(items_.add(id));
+  if (slots.empty()) check_unknown(items_.add(id));
   for (const auto slot : slots) {
     auto* child = hub_->registry.at(slot);
-    if (child == nullptr || items_.find(child->uid) != kNoNumber) continue;
+    if (child == nullptr || items_.find(child->uid) != kNoNumber || is_spared(*child)) continue;
     const auto at = add(*child);
     if (items_[at].followed) continue;
     hub_->registry.parents().empty() && !blocker_of(at) ? remove(at, *child) : family_.begin_search(at);
   }
+  return true;
+}
+
+/// The log has it too, because a program may discard the result of its stop.
+void StopOperation::refuse(const std::string& id, const std::string& durable) {
+  const bool is_workflow =
+      hub_->is_entity(id) && hub_->placement.facts().partitions().types().is_workflow(id);
+  const auto cure = std::string("use erase to delete the stored state, or restart to recreate the worker") +
+                    (is_workflow ? ", or send it cancel_workflow" : "");
+  hub_->ctx.note(LogPart::children, LogLevel::warn, "not stopped, because of its durable state: " + cure, id);
+  const auto which = id == durable ? "it" : "its descendant '" + durable + "'";
+  items_.end(items_.add(id), Error{ErrorCode::refused, "'" + id + "' was not stopped, because " + which +
+                                                           " is durable: " + cure});
 }
 
 /// Its stop is a call, which the entity deduplicates like any other.
@@ -185,7 +206,7 @@ std::size_t StopOperation::add(Child& child) {
   // loop. Memory that is not written to costs nothing.
   if (items_.size() >= kSlice && items_.is_full())
     items_.reserve(items_.size() + hub_->registry.live_count());
-  if (!spares_durable_) hub_->recent.add(id, hub_->ctx.now);
+  hub_->note_end(id, ending_);
   const auto at = items_.add(std::string(id));
   items_.bind(at, child.uid);
   items_[at].is_durable = child.durable();
@@ -219,7 +240,7 @@ void StopOperation::gather_family(std::size_t& budget) {
     for (const auto slot : slots) {
       --budget;
       auto* child = hub_->registry.at(slot);
-      if (spares_durable_ && child->durable()) continue;
+      if (is_spared(*child)) continue;
       const bool is_new = items_.find(child->uid) == kNoNumber;
       const auto below = is_new ? add(*child) : items_.find(child->uid);
       if (items_[below].done || !family_.add(at, below, is_new)) continue;
@@ -240,6 +261,7 @@ void StopOperation::remove_ready() {
 
 /// A parent stays in quarantine until here, while its children stop.
 void StopOperation::remove(std::size_t at, Child& child) {
+  PH_CHECK(!is_spared(child));
   confirmation_.set_publication(0);
   check_family(at);
   const auto add_witness = [&](NodeId node) {
@@ -251,9 +273,9 @@ void StopOperation::remove(std::size_t at, Child& child) {
   };
   std::ranges::for_each(child.owners(), add_witness);
   if (child.highest_epoch() <= 1) std::ranges::for_each(child.spec->first, add_witness);
-  if (origin_ == StopOrigin::with_parent) return remove_with_parent(*hub_, child, spares_durable_);
+  if (origin_ == StopOrigin::with_parent) return remove_with_parent(*hub_, child, ending_);
   if (is_by_user()) hub_->quarantine.stop(child.spec->spec.id);
-  if (!spares_durable_) hub_->recent.add_child(child.uid, hub_->ctx.now);
+  hub_->note_end(child.uid, ending_);
   hub_->placement.remove(child, is_by_user()                      ? Removal::stopped
                                 : origin_ == StopOrigin::finished ? Removal::finished
                                                                   : Removal::config_files);
@@ -281,13 +303,21 @@ void StopOperation::check_family(std::size_t at) {
                 .has_removed_children = item.is_behind});
 }
 
+/// A crash mark does not say whether its child is durable, so only the store can rule that out.
+bool StopOperation::may_end_unknown(std::size_t at) const {
+  if (!is_by_user() || ending_ == Ending::erase) return is_by_user();
+  if (const auto& feed = hub_->durables.feed(); feed.has_store()) return !needs_poll(at) && !feed.is_silent();
+  return std::ranges::none_of(hub_->membership.members(),
+                              [](const auto& member) { return offers_store(member.second.record.types); });
+}
+
 /// "No such child" is taken for "it is gone". A durable child is not, until the store has erased it.
 void StopOperation::check_unknown(std::size_t at) {
   const auto& id = items_.id_of(at);
   if (hub_->registry.winner(id) != nullptr) return items_.end(at, id_is_taken(id));
   const bool may_be_stored = is_by_user() && hub_->durables.erasures().may_be_stored(id);
   // This node has only its crash mark. Nodes across a network partition may still list the child.
-  if (!may_be_stored && is_by_user() && hub_->quarantine.stop(id)) return items_.end(at);
+  if (!may_be_stored && may_end_unknown(at) && hub_->quarantine.stop(id)) return items_.end(at);
   set_wait(at, {.may_be_stored = may_be_stored, .needs_poll = needs_poll(at)});
 }
 
@@ -336,6 +366,8 @@ void StopOperation::end_item(std::size_t at) {
   };
   if (asks_store(at) && std::ranges::any_of(hub_->registry.all_of(id), was_out_of_sight))
     return items_.end(at, id_is_taken(id));
+  if (!item.uid && may_end_unknown(at) && hub_->registry.winner(id) == nullptr && hub_->quarantine.stop(id))
+    return items_.end(at);
   if (!item.uid) return items_.end(at, no_such_child(id));
   items_.end(at);
   if (const auto parent = family_.on_stopped(at)) check_family(*parent);
@@ -409,7 +441,8 @@ bool StopOperation::time_out(std::size_t& budget) {
     const auto& item = items_[at];
     const bool needs_store =
         !item.uid || hub_->durables.erasures().is_erasing(item.uid) || is_durable(item.uid);
-    items_.fail(at, timeout_of("stop", items_.id_of(at), item.done, needs_store, wait_of(at)));
+    items_.fail(at, timeout_of(ending_ == Ending::erase ? "erasure" : "stop", items_.id_of(at), item.done,
+                               needs_store, wait_of(at)));
   });
 }
 
@@ -418,6 +451,7 @@ void StopOperation::answer() {
   if (is_by_user()) return hub_->ctx.emit(effect::CompleteStop{token_, std::move(result)});
   if (result.children.size() > kSlice) hub_->ctx.emit(effect::Discard{{}, {}, std::move(result.children)});
   // The first child ends whatever became of its descendants.
+  if (items_.size() == 0) return;
   if (auto* child = hub_->registry.find(items_[0].uid); child != nullptr && child->spec) remove(0, *child);
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/requests/durable_search.hpp"
 #include "core/protocol/requests/operation.hpp"
 #include "core/protocol/requests/stop_family.hpp"
 #include "core/protocol/requests/stop_rules.hpp"
@@ -19,13 +20,13 @@ enum class StopOrigin : std::uint8_t {
 };
 
 /// Removes a child without descendants whose parent has crashed or is gone.
-void remove_with_parent(RequestServices& hub, const Child& child, bool spares_durable);
+void remove_with_parent(RequestServices& hub, const Child& child, Ending ending);
 
 class StopOperation : public Operation {
  public:
-  /// `spares_durable`: durable descendants keep running.
-  StopOperation(RequestServices& hub, RequestId id, event::StopChildren&& stop, StopOrigin origin,
-                bool spares_durable);
+  /// Unless the request erases, a user's stop refuses each family with a durable child, and in any other stop
+  /// the durable descendants keep running.
+  StopOperation(RequestServices& hub, RequestId id, event::StopChildren&& stop, StopOrigin origin);
 
   /// Selects this child and all its descendants at once, because its parent may ensure them in this turn.
   void begin_with(Child& child);
@@ -52,6 +53,7 @@ class StopOperation : public Operation {
   };
 
   bool is_by_user() const { return origin_ == StopOrigin::user; }
+  bool is_spared(const Child& child) const { return ending_ == Ending::stop && child.durable(); }
   /// False: it waits for an earlier request.
   bool begin(std::size_t& budget);
   bool select_ids(std::size_t& budget);
@@ -59,7 +61,9 @@ class StopOperation : public Operation {
   bool awaits_earlier_start();
   void select_children_of(const std::string& parent, std::size_t& budget);
   void select_matching(std::size_t& budget);
-  void select(const std::string& id);
+  /// False: the budget is used up, and the call has to be repeated.
+  bool select(const std::string& id, std::size_t& budget);
+  void refuse(const std::string& id, const std::string& durable);
   void stop_entity(const std::string& id);
   std::size_t add(Child& child);
   void gather_family(std::size_t& budget);
@@ -77,6 +81,7 @@ class StopOperation : public Operation {
     return asks_store(at) && !hub_->durables.feed().has_polled_since(began_);
   }
   void check_family(std::size_t at);
+  bool may_end_unknown(std::size_t at) const;
   void check_unknown(std::size_t at);
   void check(std::size_t at, const Child& child);
   void set_wait(std::size_t at, const StopFacts& facts);
@@ -86,15 +91,17 @@ class StopOperation : public Operation {
   void answer();
 
   StopOrigin origin_;
-  bool spares_durable_;
+  Ending ending_;
   event::Select select_;
   std::vector<std::string> ids_;  ///< or the prefix, the tag, the parent
   Time began_;
-  TextSet seen_{};          ///< of `ids_`
-  std::size_t next_ = 0;    ///< of `ids_`, or the next slot of the registry
-  bool has_begun_ = false;  ///< all items exist
+  TextSet seen_{};             ///< of `ids_`
+  std::size_t next_ = 0;       ///< of `ids_`, or the next slot of the registry
+  bool is_selecting_ = false;  ///< select() is not done with the id at `next_`
+  bool has_begun_ = false;     ///< all items exist
   ChildItems<Item, ChildStopped> items_{};
   StopFamily family_{};
+  DurableSearch durable_search_{};
   std::vector<std::size_t> behind_others_{};  ///< StopWait::removed_children, also while descendants stop
   std::vector<std::size_t> unsure_{};         ///< StopWait::lookup
   std::vector<std::size_t> unpolled_{};       ///< StopWait::poll

@@ -9,7 +9,7 @@
 //             limit=0, specs=false,           so many (0: all); with specs as lookup has them; only those
 //             parent="", after=""             that belong to this child; only those behind this id;
 //             metadata={}                     only those with all these pairs, of which none may be masked
-//   warnings  send="", stop=[]                [text] about a send to that id, and about a stop of those ids
+//   warnings  send="", stop=[]                [text] about a send to that id, and about erasing those ids
 //   tree      limit=0, parent="", path=[]     [child], each followed by those that belong to it; only those
 //                                             behind this one, named with all that are above it
 //   tag       tag, limit=0, after=""          [child]
@@ -66,7 +66,8 @@
 //   freeze, unfreeze  -                       nil; no child moves or is taken over, on any node
 //   drain, undrain  -                         nil; the asked node gives its children away, and stays
 //   apply-files  -                            nil; static children that run otherwise than this node's file
-//                                             says start anew, those that no file has any more stop
+//                                             says restart, and those that no file has any more stop. A
+//                                             durable child that would lose its state is spared
 //   lock      reason="an operator", level=10  {"token"}: the asked node's queue is locked
 //   unlock    token                           nil
 //   start     specs, timeout_ms=10000,        {"status","rolled_back",
@@ -75,7 +76,9 @@
 //             ensure=false                    a child that lives is waited for until it runs
 //   stop      ids | prefix | tag | parent,    {"status","children":[{"id","nodes","error"?}]}, with those
 //             timeout_ms, limit=0, after=""   that belonged to them. If `limit` or more are selected,
-//                                             only so many stop, and "after" says how to ask for the rest
+//                                             only so many stop, and "after" says how to ask for the rest.
+//                                             What is durable is refused
+//   erase     as stop                         the same, and it deletes stored state
 //   join      endpoint, timeout_ms=10000      nil when both clusters are one
 //   call      id, message, body=nil,          the handler's answer, with field names
 //             timeout_ms=5000
@@ -113,7 +116,7 @@
 //   retry-messages, drop-messages             {"messages": how many were still there}; in the given order
 //             ids, tags, numbers (one each for a message)
 //   reset-entity  id, cannot_stop=false       nil; already_started if it is active, or a workflow that can
-//                                             be stopped instead
+//                                             be erased instead
 //   store-upgrade  -                          {"format"}
 //   store-purge  older_than_ms=3600000        {"tombstones","more"}: one slice
 //

@@ -37,7 +37,7 @@ std::uint8_t code_of(const Outcome& outcome) {
 }
 
 AdminResult answer_to(Result<StopResult> result, std::string after = {}) {
-  if (!result) return error_reply(result.error());
+  if (!result.has_report()) return error_reply(result.error());
   const auto code = code_of(*result);
   return {code, packed(StopPart{std::move(*result), std::move(after)})};
 }
@@ -46,7 +46,7 @@ AdminResult answer_to(Result<StopResult> result, std::string after = {}) {
 std::vector<std::string> selected(const AdminHub& hub, ListFilter page, Select select,
                                   const std::string& by) {
   (select == Select::prefix ? page.prefix : select == Select::tag ? page.tag : page.parent) = by;
-  page.skips_entities = true;  // a stop by id would erase them
+  page.skips_entities = true;  // only their ids select them
   if (page.limit == 0) page.limit = Change::kMostChosen;
   std::vector<std::string> ids;
   for (auto& child : hub.list_some(std::move(page), Scope::global)) ids.push_back(std::move(child.spec.id));
@@ -54,9 +54,9 @@ std::vector<std::string> selected(const AdminHub& hub, ListFilter page, Select s
 }
 
 /// Nobody has named them: one that has ended meanwhile is no failure.
-void stop_part(AdminAsked& r, std::vector<std::string> ids, const StopOptions& options) {
+void stop_part(AdminAsked& r, std::vector<std::string> ids, const StopOptions& options, bool erases) {
   auto tell = [answer = r.answer, last = ids.back()](Result<StopResult> result) {
-    if (result) {
+    if (result.has_report()) {
       std::erase_if(result->children, [](const ChildStopped& child) {
         return child.error && child.error->code == ErrorCode::no_such_child;
       });
@@ -64,7 +64,32 @@ void stop_part(AdminAsked& r, std::vector<std::string> ids, const StopOptions& o
     }
     answer(answer_to(std::move(result), last));
   };
-  r.hub.ask(request::Stop{Select::ids, std::move(ids), options}).then(std::move(tell));
+  r.hub.ask(request::Stop{Select::ids, std::move(ids), options, erases}).then(std::move(tell));
+}
+
+void end_children(AdminAsked& r, bool erases) {
+  std::map<Select, std::vector<std::string>> wanted;
+  if (auto ids = field_of<std::optional<std::vector<std::string>>>(r.args, "ids"))
+    wanted[Select::ids] = std::move(*ids);
+  if (auto prefix = r.args.text_or("prefix", {}); !prefix.empty())
+    wanted[Select::prefix] = {std::move(prefix)};
+  if (auto tag = r.args.text_or("tag", {}); !tag.empty()) wanted[Select::tag] = {std::move(tag)};
+  if (auto parent = r.args.text_or("parent", {}); !parent.empty())
+    wanted[Select::parent] = {std::move(parent)};
+  if (wanted.size() != 1)
+    throw BadRequest(std::string(erases ? "erase" : "stop") +
+                     ": give exactly one of 'ids', 'prefix', 'tag', 'parent', and not an empty one");
+  StopOptions options;
+  options.timeout = field_of(r.args, "timeout_ms", options.timeout);
+  const auto page = page_of(r);
+  r.args.done();
+  auto& [select, values] = *wanted.begin();
+  if (select != Select::ids) r.change.ids = selected(r.hub, page, select, values.front());
+  r.hub.note_change(r.change);
+  if (select != Select::ids && page.limit > 0 && r.change.ids.size() == page.limit)
+    return stop_part(r, std::move(r.change.ids), options, erases);
+  r.hub.ask(request::Stop{select, std::move(values), options, erases})
+      .then([answer = r.answer](const Result<StopResult>& result) { answer(answer_to(result)); });
 }
 
 }  // namespace
@@ -124,31 +149,12 @@ void start(AdminAsked& r) {
   if (start.specs.empty()) r.args.refuse("specs", "must be a list of at least one spec");
   r.args.done();
   r.hub.ask(std::move(start)).then([answer = r.answer](const Result<StartResult>& result) {
-    answer(result ? AdminResult{code_of(*result), packed(*result)} : error_reply(result.error()));
+    answer(result.has_report() ? AdminResult{code_of(*result), packed(*result)}
+                               : error_reply(result.error()));
   });
 }
 
-void stop(AdminAsked& r) {
-  std::map<Select, std::vector<std::string>> wanted;
-  if (auto ids = field_of<std::optional<std::vector<std::string>>>(r.args, "ids"))
-    wanted[Select::ids] = std::move(*ids);
-  if (auto prefix = r.args.text_or("prefix", {}); !prefix.empty())
-    wanted[Select::prefix] = {std::move(prefix)};
-  if (auto tag = r.args.text_or("tag", {}); !tag.empty()) wanted[Select::tag] = {std::move(tag)};
-  if (auto parent = r.args.text_or("parent", {}); !parent.empty())
-    wanted[Select::parent] = {std::move(parent)};
-  if (wanted.size() != 1) throw BadRequest("stop: give exactly one of 'ids', 'prefix', 'tag', 'parent'");
-  StopOptions options;
-  options.timeout = field_of(r.args, "timeout_ms", options.timeout);
-  const auto page = page_of(r);
-  r.args.done();
-  auto& [select, values] = *wanted.begin();
-  if (select != Select::ids) r.change.ids = selected(r.hub, page, select, values.front());
-  r.hub.note_change(r.change);
-  if (select != Select::ids && page.limit > 0 && r.change.ids.size() == page.limit)
-    return stop_part(r, std::move(r.change.ids), options);
-  r.hub.ask(request::Stop{select, std::move(values), options})
-      .then([answer = r.answer](const Result<StopResult>& result) { answer(answer_to(result)); });
-}
+void stop(AdminAsked& r) { end_children(r, false); }
+void erase(AdminAsked& r) { end_children(r, true); }
 
 }  // namespace processhub::runtime::many

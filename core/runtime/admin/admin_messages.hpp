@@ -14,7 +14,7 @@ namespace processhub::runtime {
 template <>
 inline constexpr std::array kValuesOf<Restart>{Restart::permanent, Restart::transient, Restart::temporary};
 template <>
-inline constexpr std::array kValuesOf<ExecutorChoice>{kExecutorChoices};
+inline constexpr std::array kValuesOf<Executor>{kExecutors};
 template <>
 inline constexpr std::array kValuesOf<Role>{Role::none, Role::active, Role::passive};
 template <>

@@ -181,6 +181,8 @@ Json to_json(const protocol::Report& report) {
             {"changed_count", report.file_changes.changed.count},
             {"removed", report.file_changes.removed.first},
             {"removed_count", report.file_changes.removed.count},
+            {"spared", report.file_changes.spared.first},
+            {"spared_count", report.file_changes.spared.count},
             {"sections", json_list(report.file_changes.sections, section_json)}}},
           {"options", report.options},
           {"store", report.store}};

@@ -94,6 +94,7 @@ void tag(AdminAsked& r);
 void dump(AdminAsked& r);
 void start(AdminAsked& r);
 void stop(AdminAsked& r);
+void erase(AdminAsked& r);
 
 }  // namespace processhub::runtime::many
 

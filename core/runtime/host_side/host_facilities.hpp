@@ -29,7 +29,6 @@ struct HostFacilities {
   HostPlatform& platform;
   const std::string hub_id;
   const NodeId self;
-  std::set<std::string_view> warned_structs{};  ///< whose stored fields look renamed
   const std::uint32_t mailbox_limit;
   const std::uint32_t blocking_threads;
   const std::uint32_t blocking_queue;

@@ -130,9 +130,6 @@ void HostObject::load(host::Frame& step) {
   const auto state = step.text();
   ObjectTables tables(*this);
   const processhub::detail::UsesTableStorage storage(step.flag() ? &tables : nullptr);
-  const processhub::detail::StateDoubts doubts([this](std::string_view name, const std::string& text) {
-    if (host_.warned_structs.insert(name).second) request("warn", text);
-  });
   step.kind() == "load" ? type_->load(*worker_, state) : type_->restore(*worker_, state);
 }
 

@@ -58,6 +58,11 @@ void ObjectContext::stop_self() {
   request("stop_self");
 }
 
+void ObjectContext::erase_self() {
+  is_ending_ = true;
+  request("stop_self", true);
+}
+
 // -- messages
 
 void ObjectContext::cast_raw(std::string_view to, std::string_view message, Bytes body) {

@@ -61,6 +61,7 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   bool when_saved(const std::function<void()>& then) override { return await_save(then, false); }
   void finish() override;
   void stop_self() override;
+  void erase_self() override;
   std::shared_ptr<processhub::detail::WorkerLink> link() override { return own_link(); }
 
   // -- HostedTurn

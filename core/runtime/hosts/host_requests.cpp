@@ -40,7 +40,7 @@ bool is_for_workers(const R& request) {
 
 template <class T>
 Result<Bytes> encoded(const Result<T>& result) {
-  if (!result) return result.error();
+  if (!processhub::detail::ResultAccess::has_value(result)) return result.error();
   if constexpr (std::is_void_v<T>)
     return Bytes();
   else

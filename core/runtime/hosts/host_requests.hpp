@@ -37,7 +37,7 @@ class HostedWorker::Requests {
   void forget_reminder(Frame& frame) { cell_.forget_reminder(frame.text()); }
   void unsubscribe(Frame& frame) { cell_.unsubscribe(frame.text()); }
   void finish(Frame& /*frame*/) { cell_.finish(); }
-  void stop_self(Frame& /*frame*/) { cell_.stop_self(); }
+  void stop_self(Frame& frame) { frame.flag() ? cell_.erase_self() : cell_.stop_self(); }
   void handler(Frame& frame);
   void trace(Frame& frame);
   void warn(Frame& frame);

@@ -66,14 +66,16 @@ class DurableContext : public DurableLife {
   Inbox& inbox() { return transactions().inbox; }
   void give_up_interrupted(std::uint64_t message) { transactions().inbox.give_up_interrupted(message); }
   /// Before stop_self(). False: the running handler is a duplicate, and must not stop the worker.
-  bool admit_stop() {
+  bool admit_stop() { return admit_effect(); }
+  /// The same before erase_self().
+  bool admit_erasure() {
     const bool is_admitted = admit_effect();
-    if (is_admitted && transactions_) transactions_->on_stop_self();
+    if (is_admitted && transactions_) transactions_->on_erase_self();
     return is_admitted;
   }
-  /// After stop_self(): the delayed messages are for the next entity.
+  /// After erase_self(): the delayed messages are for the next entity.
   void keep_delayed_messages() { transactions().keep_delayed_messages(); }
-  /// After stop_self(): its state had no data, so the log must not claim a loss.
+  /// After erase_self(): its state had no data, so the log must not claim a loss.
   void report_no_erasure() { reports_erasure_ = false; }
 
   // -- handlers; see HandlerRuns

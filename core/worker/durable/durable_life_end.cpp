@@ -105,7 +105,7 @@ bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {
   if (saves.is_entity()) return false;  // its memory of calls outlives a stop
   if (const auto* refusal = saves.refusal()) return refusal->outcome == store::Outcome::erased;
   if (exit == protocol::WorkerExit::stopped) return reason == StopReason::user;
-  return exit == protocol::WorkerExit::stop_self || (exit == protocol::WorkerExit::finished && ended_child_);
+  return exit == protocol::WorkerExit::erase_self;
 }
 
 std::vector<protocol::PostedMessage> DurableLife::undo() {

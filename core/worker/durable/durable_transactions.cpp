@@ -59,7 +59,7 @@ bool DurableTransactions::send(store::Message message, std::optional<ReplyAddres
   return (added.delay == 0 || saves_.store().format() < 3) && rung_.insert(local_hash(added.receiver)).second;
 }
 
-void DurableTransactions::on_stop_self() {
+void DurableTransactions::on_erase_self() {
   if (const auto cause = inbox.open_number(); cause != 0) stop_discards_below_ = cause;
 }
 

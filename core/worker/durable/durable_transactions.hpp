@@ -44,7 +44,7 @@ class DurableTransactions {
   store::Message stamp(store::Message message, std::optional<ReplyAddress> reply_to = {});
   void discard_sent();
   /// The entity stops itself. If a sent message causes that, later ones are meant for the next entity.
-  void on_stop_self();
+  void on_erase_self();
   /// After that: the delayed messages are meant for the next entity too.
   void keep_delayed_messages() { stop_discards_below_ = 0; }
   /// The worker must take no more mail for now.

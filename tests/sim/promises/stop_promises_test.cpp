@@ -33,13 +33,13 @@ const Operation& lose_answer(ProbeCluster& lab, const std::string& caller, const
 
 }  // namespace
 
-TEST_CASE("promises: on_stop of a stopped durable child follows the erasure") {
+TEST_CASE("promises: on_stop of an erased durable child follows the erasure") {
   ProbeCluster lab;
   lab.start({.id = "x", .durable = true});
   auto& shared = *lab.cluster.store();
   lab.on_stop = [&](Probe& /*probe*/) { CHECK(shared.referee.rows().begin()->second.erased); };
   shared.away = true;  // so that an on_stop that does not wait comes first
-  const auto& stop = lab.cluster.stop("a", StopBy::ids, {"x"});
+  const auto& stop = lab.cluster.erase("a", StopBy::ids, {"x"});
   lab.cluster.run_for(1s);
   shared.away = false;
   CHECK(lab.outcome(stop) == "ok");
@@ -66,27 +66,31 @@ TEST_CASE("promises: a parent that has crashed moves only when its dependents ha
   ProbeCluster lab;
   lab.start({.id = "parent"});
   lab.start({.id = "dependent", .parent = "parent", .crashes_with_parent = true});
-  lab.start({.id = "grandchild", .parent = "dependent", .durable = true});
-  lab.cluster.store()->away = true;  // the grandchild's on_stop waits for its erasure
+  lab.start({.id = "grandchild", .parent = "dependent"});
+  for (const auto& [id, node] : {std::pair("parent", "a"), {"dependent", "a"}, {"grandchild", "c"}})
+    REQUIRE(lab.outcome(lab.cluster.migrate("a", id, node)) == "ok");
+  lab.cluster.run_for(1s);
+  lab.events.clear();
+  lab.cluster.pause("c");  // so that the grandchild does not end
   lab.cast("a", "parent", "throw");
-  REQUIRE(lab.cluster.run_until([&] { return lab.count("parent start") == 2; }, 1s));
-  const auto& move = lab.cluster.migrate("a", "parent", lab.all_but(lab.runs_on("parent").front()).front());
+  REQUIRE(lab.cluster.run_until([&] { return lab.count("parent start") == 1; }, 1s));
+  const auto& move = lab.cluster.migrate("a", "parent", "b");
   lab.cluster.run_for(1s);
   CHECK(lab.count("dependent stop") == 0);
-  CHECK(lab.count("parent start") == 2);
-  lab.cluster.store()->away = false;
+  CHECK(lab.count("parent start") == 1);
+  lab.cluster.resume("c");
   CHECK(lab.outcome(move) == "ok");
   CHECK(lab.count("dependent stop") == 1);
 }
 
-TEST_CASE("promises: messages from on_stop of a stopped durable child are dropped") {
+TEST_CASE("promises: messages from on_stop of an erased durable child are dropped") {
   for (const std::string node : {"a", "b", "c"}) {
     CAPTURE(node);
     ProbeCluster lab;
     for (const auto* id : {"x", "witness"}) lab.start({.id = id, .durable = true});
     lab.on_stop = say_goodbye;
     lab.cluster.store()->cut_off.insert(node);  // so that a save could overtake the erasure
-    const auto& stop = lab.cluster.stop(node, StopBy::ids, {"x"});
+    const auto& stop = lab.cluster.erase(node, StopBy::ids, {"x"});
     lab.cluster.run_for(1s);
     lab.cluster.store()->cut_off.clear();
     CHECK(lab.outcome(stop) == "ok");
@@ -94,20 +98,20 @@ TEST_CASE("promises: messages from on_stop of a stopped durable child are droppe
   }
 }
 
-TEST_CASE("promises: messages from on_stop are sent after finish or stop_self") {
+TEST_CASE("promises: messages from on_stop are sent after finish or erase_self") {
   for (const bool finishes : {false, true}) {
     CAPTURE(finishes);
     ProbeCluster lab;
     for (const auto* id : {"x", "witness"})
       lab.start({.id = id, .restart = Restart::transient, .durable = true});
     lab.on_stop = say_goodbye;
-    lab.run_in("x", [=](Probe& probe) { finishes ? probe.ctx().finish() : probe.ctx().stop_self(); });
+    lab.run_in("x", [=](Probe& probe) { finishes ? probe.ctx().finish() : probe.ctx().erase_self(); });
     check_goodbyes(lab, 1);
-    CHECK(lab.read("a", "x") == "no_such_child");
+    CHECK(lab.cluster.node("a").registry().contains("x") == finishes);
   }
 }
 
-TEST_CASE("promises: a stopped entity answers a retry for an hour, and a later retry ends with unknown") {
+TEST_CASE("promises: an erased entity answers a retry for an hour, and a later retry ends with unknown") {
   for (const auto delay : {58min, 63min}) {
     CAPTURE(delay.count());
     ProbeCluster lab({.nodes = {"a", "b"}});
@@ -115,7 +119,7 @@ TEST_CASE("promises: a stopped entity answers a retry for an hour, and a later r
     const auto holder = lab.runs_on("entity/1").at(0);
     const auto caller = lab.all_but(holder).front();
     const auto& call = lose_answer(lab, caller, "entity/1");
-    REQUIRE(lab.outcome(lab.cluster.stop(holder, StopBy::ids, {"entity/1"})) == "ok");
+    REQUIRE(lab.outcome(lab.cluster.erase(holder, StopBy::ids, {"entity/1"})) == "ok");
     lab.cluster.run_for(delay);
     lab.cluster.resume(caller);
     lab.cluster.heal_all();
@@ -132,7 +136,7 @@ TEST_CASE("promises: a retry goes to a durable successor, and ends with unknown 
     const auto holder = lab.runs_on("x").at(0);
     const auto caller = lab.all_but(holder).front();
     const auto& call = lose_answer(lab, caller, "x");
-    REQUIRE(lab.outcome(lab.cluster.stop(holder, StopBy::ids, {"x"})) == "ok");
+    REQUIRE(lab.outcome(lab.cluster.erase(holder, StopBy::ids, {"x"})) == "ok");
     REQUIRE(lab.outcome(lab.cluster.start(holder, {{.id = "x", .type = "probe", .durable = durable}})) ==
             "ok");
     lab.cluster.resume(caller);
@@ -142,7 +146,7 @@ TEST_CASE("promises: a retry goes to a durable successor, and ends with unknown 
   }
 }
 
-TEST_CASE("promises: a durable child outlives its section, and with registry_file an apply stops it") {
+TEST_CASE("promises: a durable child outlives its section, and an apply spares it") {
   for (const bool has_file : {false, true}) {
     CAPTURE(has_file);
     HubConfig config{.static_children = {{.id = "x", .type = "probe", .durable = true}}};
@@ -163,7 +167,7 @@ TEST_CASE("promises: a durable child outlives its section, and with registry_fil
     CHECK(lab.read("a", "x") == "kept");
     CHECK(lab.outcome(lab.cluster.operate("a", protocol::event::OperatorAction::apply_files)) == "ok");
     lab.cluster.run_for(10s);
-    CHECK(lab.read("a", "x") == (has_file ? "no_such_child" : "kept"));
+    CHECK(lab.read("a", "x") == "kept");
   }
 }
 

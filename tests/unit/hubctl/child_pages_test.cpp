@@ -69,7 +69,7 @@ TEST_CASE("child pages: where children are so large that an answer is too long, 
   CHECK(node.asked <= 2'000 / 10);
   Node hopeless{10, 0};
   auto pages = hopeless.pages();
-  CHECK(pages.next()->code == ErrorCode::overloaded);
+  CHECK(pages.next().value().code == ErrorCode::overloaded);
   CHECK(pages.done());
 }
 
@@ -87,7 +87,7 @@ TEST_CASE("child pages: what is printed page by page reads as if it had come as 
     std::ostringstream out;
     ListPrinter printer(out, command);
     Node node{count};
-    for (auto pages = node.pages(); !pages.done();) printer.add(pages.next()->body);
+    for (auto pages = node.pages(); !pages.done();) printer.add(pages.next().value().body);
     printer.end();
     return out.str();
   };

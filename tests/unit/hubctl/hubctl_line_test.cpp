@@ -62,22 +62,24 @@ TEST_CASE("an option of another verb is a mistake") {
 }
 
 TEST_CASE("help lists the verbs in groups, and a verb's help has its details") {
-  const auto all = parse({"--help"})->text;
+  const auto all = parse({"--help"}).value().text;
   CHECK(all.find("\nSend messages:\n  call ") != std::string::npos);
   CHECK(all.find("Send messages:") == all.rfind("Send messages:"));
-  CHECK(parse({"metadata", "--help"})->text.find("replace all existing metadata") != std::string::npos);
+  CHECK(parse({"metadata", "--help"}).value().text.find("replace all existing metadata") !=
+        std::string::npos);
 }
 
 TEST_CASE("help is a text, of the whole or of the verb") {
-  CHECK(parse({"--help"})->text.find("Exit codes") != std::string::npos);
-  CHECK(parse({"start", "--help"})->text.find("--count") != std::string::npos);
+  CHECK(parse({"--help"}).value().text.find("Exit codes") != std::string::npos);
+  CHECK(parse({"start", "--help"}).value().text.find("--count") != std::string::npos);
   CHECK_FALSE(parse({"nothing", "--help"}).ok());
-  CHECK(parse({"-h"})->text == parse({"--help"})->text);
+  CHECK(parse({"-h"}).value().text == parse({"--help"}).value().text);
   ProgramText other;
   other.timeout = "7s";
   for (const auto& asked : {Words{"--help"}, Words{"start", "--help"}})
-    CHECK(parse_command_line(asked, verb_rules(), other)->text.find("(default: 7s)") != std::string::npos);
-  CHECK(parse({"start", "-h"})->text.find("Example: hubctl start") != std::string::npos);
+    CHECK(parse_command_line(asked, verb_rules(), other).value().text.find("(default: 7s)") !=
+          std::string::npos);
+  CHECK(parse({"start", "-h"}).value().text.find("Example: hubctl start") != std::string::npos);
 }
 
 TEST_CASE("a mistake is told in one line that names it") {

@@ -96,8 +96,8 @@ TEST_CASE("operations: verbs that can do harm ask, and can be told not to") {
     if (yes) asking.push_back(verb.rule.name);
   }
   std::sort(asking.begin(), asking.end());
-  CHECK(asking == std::vector<std::string>{"apply", "drain", "freeze", "join", "lock", "messages", "reset",
-                                           "reset-cluster-size", "restart", "stop"});
+  CHECK(asking == std::vector<std::string>{"apply", "drain", "erase", "freeze", "join", "lock", "messages",
+                                           "reset", "reset-cluster-size", "restart", "stop"});
 }
 
 TEST_CASE("operations: stop asks for what a prefix or a tag names, not for ids") {

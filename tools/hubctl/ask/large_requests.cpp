@@ -45,8 +45,9 @@ Result<void> ask_in_parts(Client& client, const Question& question,
                           const std::function<void(PartsAnswer)>& take) {
   assembly::PartOrder order(question.args, question.specs.next, kMostInAPart);
   std::optional<Future<AdminAnswer>> asked;
+  auto verb = question.verb;
   const auto ask_if = [&](bool more) {
-    if (more) asked = client.ask(question.verb, order.next(), order.time_left() + kAnswerTravels);
+    if (more) asked = client.ask(verb, order.next(), order.time_left() + kAnswerTravels);
     return more;
   };
   for (ask_if(true); asked;) {
@@ -57,7 +58,11 @@ Result<void> ask_in_parts(Client& client, const Question& question,
     auto part = read_reply(reply);
     if (!part) return part.error();
     const bool refused = !part->body.contains("children");
-    if (refused && ask_if(order.ask_otherwise(part->code))) continue;
+    if (refused && assembly::lacks_erase(part->body.value("error", ""))) {
+      verb = "stop";
+      ask_if(true);
+      continue;
+    }
     if (!refused && !early) ask_if(order.go_on(part->body.value("after", "")));
     take(std::move(*part));
   }

@@ -8,7 +8,7 @@ std::vector<std::string> warnings_about(Client& client, const Question& request,
                                         std::chrono::milliseconds patience) {
   Question question{"warnings"};
   if (request.verb == "send") question.args = {{"send", request.args.at("id")}};
-  if (request.verb == "stop" && request.args.contains("ids"))
+  if (request.verb == "erase" && request.args.contains("ids"))
     question.args = {{"stop", request.args.at("ids")}};
   if (question.args.empty()) return {};
   const auto answer = ask_once(client, question, std::min(patience, std::chrono::milliseconds(2'000)));

@@ -103,7 +103,7 @@ Result<void> check_values(const Json& spec, const std::string& where) {
                         where + ": " + name + " is '" + text(name) + "'; it may be " + wanted);
   };
   using enum Restart;
-  using enum ExecutorChoice;
+  using enum Executor;
   if (spec.contains("restart") && !names_one_of(text("restart"), {permanent, transient, temporary}))
     return wrong("restart", "permanent, transient or temporary");
   if (spec.contains("executor") && !names_one_of(text("executor"), {pooled, dedicated, process}))
@@ -153,7 +153,7 @@ Result<Specs> specs_from_file(const std::string& path) {
   const auto text = std::make_shared<const std::string>(std::move(*read));
   const std::string name = path == "-" ? "standard input" : path;
   JsonItems items(name, *text);
-  Specs specs{0, [text, items]() mutable { return std::move(*next_checked(items)); }};
+  Specs specs{0, [text, items]() mutable { return *next_checked(items); }};
   for (;; ++specs.count) {
     const auto spec = next_checked(items);
     if (!spec) return spec.error();

@@ -278,6 +278,12 @@ void print_status(std::ostream& out, const Json& status) {
 
 namespace {
 
+void print_ended(std::ostream& out, const Json& result, const char* verb) {
+  const auto children = array_field(result, "children");
+  out << verb << in_all(result, "done", count_done(children)) << " of "
+      << in_all(result, "children", children.size()) << "\n";
+}
+
 void print_running(std::ostream& out, const Json& result, const std::string& before,
                    const std::string& after) {
   const auto children = array_field(result, "children");
@@ -305,11 +311,8 @@ void print_running(std::ostream& out, const Json& result, const std::string& bef
 void print_started(std::ostream& out, const Json& result) { print_running(out, result, "started ", ""); }
 void print_ensured(std::ostream& out, const Json& result) { print_running(out, result, "", " run"); }
 
-void print_stopped(std::ostream& out, const Json& result) {
-  const auto children = array_field(result, "children");
-  out << "stopped " << in_all(result, "done", count_done(children)) << " of "
-      << in_all(result, "children", children.size()) << "\n";
-}
+void print_stopped(std::ostream& out, const Json& result) { print_ended(out, result, "stopped "); }
+void print_erased(std::ostream& out, const Json& result) { print_ended(out, result, "erased "); }
 
 void print_restarted(std::ostream& out, const Json& result) {
   for (const auto& child : array_field(result, "children")) {

@@ -64,6 +64,7 @@ void print_status(std::ostream& out, const Json& status);
 void print_started(std::ostream& out, const Json& result);
 void print_ensured(std::ostream& out, const Json& result);
 void print_stopped(std::ostream& out, const Json& result);
+void print_erased(std::ostream& out, const Json& result);
 void print_restarted(std::ostream& out, const Json& result);
 /// The errors of the children in an answer to start, stop or restart, a line each.
 void print_failures(std::ostream& out, const Json& result);

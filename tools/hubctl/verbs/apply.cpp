@@ -64,6 +64,7 @@ FileChanges file_changes(const ClusterLook& look, std::size_t inspect) {
     const auto told = node.answer(inspect).value("file_changes", Json::object());
     add(out.changed, told, "changed");
     add(out.removed, told, "removed");
+    add(out.spared, told, "spared");
   }
   return out;
 }
@@ -73,10 +74,14 @@ Result<Json> run_apply(const Command& command, const LookOptions& options, const
   const auto look = look_when_through(options, deadline, progress);
   if (!look) return look.error();
   const auto changes = file_changes(*look, 0);
-  const Json out{{"changed", changes.changed.count}, {"removed", changes.removed.count}};
+  Result<Json> out = Json{{"changed", changes.changed.count}, {"removed", changes.removed.count}};
+  if (changes.spared.count > 0)
+    out = Error{ErrorCode::refused,
+                "apply has done all else, but the config files would discard the stored state of " +
+                    named(changes.spared) + ": restore the section, or delete that state with hubctl erase"};
   if (changes.empty()) return out;
   const auto yes = may(command, changes);
-  if (!yes) return yes.error();
+  if (!yes.ok()) return yes.error();
   if (!*yes) return Error{ErrorCode::invalid, "apply: nothing was done"};
   for (const auto& node : look->nodes) {
     if (!node.answered()) continue;

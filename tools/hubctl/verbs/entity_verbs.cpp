@@ -171,7 +171,7 @@ Result<Json> resolve_selected(Client& client, const Command& command) {
     const auto yes = confirm(std::to_string(dead->count) + " dead letters and " +
                                  std::to_string(waiting->count) + " waiting messages match. " + kDropQuestion,
                              "messages drop");
-    if (!yes) return yes.error();
+    if (!yes.ok()) return yes.error();
     if (!*yes) return {ErrorCode::invalid, "nothing was dropped"};
   }
   const std::string done = drops ? "dropped" : "retried";

@@ -42,7 +42,7 @@ class CatchesInterrupt {
   struct sigaction before_ {};
 };
 
-bool is_stop(const Question& question) { return question.verb == "stop"; }
+bool is_stop(const Question& question) { return question.verb == "stop" || question.verb == "erase"; }
 
 /// The ids that a request names, in eight bytes each.
 class NamedIds {
@@ -115,8 +115,8 @@ std::string interrupted_text(const Question& question, const HowFar& far) {
                           ? std::string()
                           : number(far.asked - far.known) + " of " + number(far.asked) + " are stopped, ";
     return "interrupted: " + gone + number(far.known) +
-           " remain; the cluster completes the requests that it has received, and the same `stop` stops the "
-           "rest";
+           " remain; the cluster completes the requests that it has received, and the same `" +
+           question.verb + "` ends the rest";
   }
   return "interrupted: " + number(far.run) + " of " + number(far.asked) + " run, " +
          number(far.known - far.run) + " are starting, " + number(far.asked - far.known) +
@@ -127,8 +127,8 @@ std::string interrupted_text(const Question& question, const HowFar& far) {
 std::string time_over_text(const Question& question) {
   if (!is_stop(question)) return "--timeout has expired; `ensure` with a longer timeout starts the rest";
   return std::string("--timeout has expired") +
-         (question.args.contains("ids") ? "" : ", and more may be left than were counted") +
-         "; the same `stop` stops the rest";
+         (question.args.contains("ids") ? "" : ", and more may be left than were counted") + "; the same `" +
+         question.verb + "` ends the rest";
 }
 
 std::optional<Result<void>> ask_interruptibly(Client& client, const Question& question,

@@ -67,7 +67,7 @@ Result<Json> run_join(const Command& command, const LookOptions& options, const 
                     " in both, and will run once, as after a network partition";
   if (!command.has("yes") && !one_already) {
     const auto yes = confirm(text + ". " + kJoinQuestion, "join");
-    if (!yes) return yes.error();
+    if (!yes.ok()) return yes.error();
     if (!*yes) return Error{ErrorCode::invalid, "join: nothing was done"};
   }
   const Question join{"join", {{"endpoint", endpoint}, {"timeout_ms", command.timeout.count()}}};

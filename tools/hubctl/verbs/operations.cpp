@@ -248,7 +248,7 @@ Result<void> await(const std::function<Result<bool>()>& holds, std::chrono::mill
   for (const auto until = std::chrono::steady_clock::now() + timeout;;
        std::this_thread::sleep_for(kLookAgain)) {
     const auto now = holds();
-    if (!now) return now.error();
+    if (!now.ok()) return now.error();
     if (*now) return {};
     if (std::chrono::steady_clock::now() >= until) return {ErrorCode::timeout, late};
   }
@@ -294,7 +294,7 @@ Result<Json> run_wait(const Command& command, const LookOptions& options, const 
   }
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
   Json out{{"stable", true}, {"waited_ms", took.count()}};
-  if (!changes.empty())
+  if (!changes.empty() || changes.spared.count > 0)
     out["note"] = "static children differ from the nodes' config files; run hubctl apply to update them";
   return out;
 }

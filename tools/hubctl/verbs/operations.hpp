@@ -43,8 +43,7 @@ inline constexpr const char* kJoinQuestion = "Both become one cluster. Continue?
 Result<Json> run_join(const Command& command, const LookOptions& options, const Progress& progress);
 /// Static children run as the nodes' files say. Says first what will happen, and asks unless there is --yes.
 /// Its answer: {"changed","removed"}, how many were.
-inline constexpr const char* kApplyQuestion =
-    "They lose their state, unless they stay durable and keep their type. Continue?";
+inline constexpr const char* kApplyQuestion = "Those that are not durable lose their state. Continue?";
 Result<Json> run_apply(const Command& command, const LookOptions& options, const Progress& progress);
 struct ChangedChildren {
   std::size_t count = 0;
@@ -53,6 +52,7 @@ struct ChangedChildren {
 struct FileChanges {
   ChangedChildren changed{};
   ChangedChildren removed{};
+  ChangedChildren spared{};  ///< durable, and the files would discard their state
 
   bool empty() const { return changed.count + removed.count == 0; }
 };

@@ -5,6 +5,7 @@
 #include "core/protocol/wire/spec_value.hpp"
 #include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
+#include "transport/assembly/part_order.hpp"
 
 namespace processhub::hubctl {
 
@@ -206,7 +207,9 @@ Result<bool> reset_entity(Client& client, const std::string& id, std::chrono::mi
   };
   auto done = erase({{"id", id}});
   if (!done && (done.error().code == ErrorCode::already_started || done.error().code == ErrorCode::moved)) {
-    done = ask(client, {"stop", {{"ids", {id}}, {"timeout_ms", timeout.count()}}}, timeout);
+    const Json entity{{"ids", {id}}, {"timeout_ms", timeout.count()}};
+    done = ask(client, {"erase", entity}, timeout);
+    if (!done && assembly::lacks_erase(done.error().message)) done = ask(client, {"stop", entity}, timeout);
     // A workflow whose journal is damaged.
     if ((!done || done->contains("code")) && erase({{"id", id}, {"cannot_stop", true}})) return true;
   }
@@ -268,7 +271,7 @@ Result<Json> run_reset(const Command& command, const LookOptions& options, const
   auto specs = Json::array();
   for (const auto& id : command.words) {
     const auto was_entity = reset_entity(*client, id, command.timeout);
-    if (!was_entity) return was_entity.error();
+    if (!was_entity.ok()) return was_entity.error();
     if (*was_entity) continue;
     const auto child = ask(*client, {"lookup", {{"id", id}}}, command.timeout);
     if (!child) return child.error();

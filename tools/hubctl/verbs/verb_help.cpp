@@ -62,9 +62,11 @@ constexpr std::array kHelp{
          "Like start, but a child that exists is no error, and a failed child is tried again unless it "
          "is quarantined."},
     Help{kChildren, "stop",
-         "Also stops their descendants and erases the stored state of durable children. An entity is stopped "
-         "only by its id. Asks for "
-         "confirmation with --prefix, --tag or --parent."},
+         "Also stops their descendants. It refuses a durable child, entity or workflow, and each ancestor of "
+         "one. An entity is stopped only by its id. Asks for confirmation with --prefix, --tag or --parent."},
+    Help{kChildren, "erase",
+         "Like stop, but it also ends what is durable, and deletes its state, tables, reminders and delayed "
+         "messages for good."},
     Help{kChildren, "restart",
          "A running or stuck worker is stopped, within shutdown_timeout, and recreated on its node. It "
          "keeps its mailbox. It loses its state unless the child is durable. This does not count "
@@ -75,7 +77,8 @@ constexpr std::array kHelp{
     Help{kChildren, "metadata", "KEY=VALUE pairs replace all existing metadata."},
     Help{kChildren, "apply",
          "Restarts static children whose section has changed, and stops those that no file declares "
-         "any more. Lists them and asks for confirmation."},
+         "any more. Lists them and asks for confirmation. A durable child that would lose its state keeps "
+         "running, and the exit code is 1: use erase for it."},
     Help{kMessages, "call",
          "With --json, a failure has the field delivered (no, yes or unknown), and reason if the handler "
          "gave one. --idempotency-key needs a durable receiver; a retry prints the first answer."},

@@ -94,15 +94,15 @@ Result<Question> ask_start(const Command& c) {
 }
 
 Result<Question> ask_stop(const Command& c) {
-  Question request{"stop", {{"timeout_ms", c.timeout.count()}}};
+  Question request{c.verb, {{"timeout_ms", c.timeout.count()}}};
   int ways = c.words.empty() ? 0 : 1;
   for (const auto* option : {"prefix", "tag", "parent"}) {
     if (!c.has(option)) continue;
-    if (c.get(option).empty()) return {ErrorCode::invalid, std::string("stop: --") + option + " is empty"};
+    if (c.get(option).empty()) return {ErrorCode::invalid, c.verb + ": --" + option + " is empty"};
     request.args[option] = c.get(option);
     ++ways;
   }
-  if (ways != 1) return {ErrorCode::invalid, "stop takes IDs, or --prefix, or --tag, or --parent"};
+  if (ways != 1) return {ErrorCode::invalid, c.verb + " takes IDs, or --prefix, or --tag, or --parent"};
   if (!c.words.empty()) request.args["ids"] = c.words;
   return request;
 }
@@ -353,26 +353,51 @@ Verb restart_verb() {
           "Running children lose their state unless they are durable. Continue?"};
 }
 
+std::vector<OptionRule> selections() {
+  return {{"prefix", "P", "all children whose id begins with P"},
+          {"tag", "TAG", "all children with this tag"},
+          {"parent", "ID", "all children of this parent, but not the parent"},
+          kYes};
+}
+
+Verb stop_verb() {
+  return {{"stop",
+           "[ID...]",
+           "stops and removes children that are not durable",
+           0,
+           kAnyNumber,
+           selections(),
+           {"stop till shelf-0", "stop --prefix shelf- --yes"}},
+          ask_stop,
+          show<print_stopped>,
+          nullptr,
+          nullptr,
+          "These children and their descendants will be stopped. Continue?",
+          stops_many};
+}
+
+Verb erase_verb() {
+  return {{"erase",
+           "[ID...]",
+           "stops children or entities, and deletes their stored state",
+           0,
+           kAnyNumber,
+           selections(),
+           {"erase till cart/17", "erase --prefix shelf- --yes"}},
+          ask_stop,
+          show<print_erased>,
+          nullptr,
+          nullptr,
+          "These children and their descendants will be stopped, and their stored state erased. Continue?",
+          stops_many};
+}
+
 std::vector<Verb> child_verbs() {
   return {
       start_verb(),
       ensure_verb(),
-      {{"stop",
-        "[ID...]",
-        "stops and removes children",
-        0,
-        kAnyNumber,
-        {{"prefix", "P", "all children whose id begins with P"},
-         {"tag", "TAG", "all children with this tag"},
-         {"parent", "ID", "all children of this parent, but not the parent"},
-         kYes},
-        {"stop till shelf-0", "stop --prefix shelf- --yes"}},
-       ask_stop,
-       show<print_stopped>,
-       nullptr,
-       nullptr,
-       "These children and their descendants will be stopped, and the durable ones erased. Continue?",
-       stops_many},
+      stop_verb(),
+      erase_verb(),
       restart_verb(),
       call_verb(),
       send_verb(),

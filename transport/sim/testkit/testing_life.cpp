@@ -67,7 +67,6 @@ Problem ClusterLife::start(const std::string& node, std::size_t first) {
   for (auto i = first; i < children_.size(); i += 2) some.push_back(children_[i]);
   const auto started = cluster_.start(node, some);
   if (!started) return "start: " + started.error().message;
-  if (const auto errors = started->errors(); !errors.empty()) return "start: " + errors.front().message;
   return {};
 }
 

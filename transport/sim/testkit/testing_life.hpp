@@ -78,7 +78,7 @@ class Maker {
     return {};
   }
   /// After options() found nothing wrong.
-  std::unique_ptr<Kind> fresh() const { return std::move(*make(choice_)); }
+  std::unique_ptr<Kind> fresh() const { return *make(choice_); }
 
  private:
   Result<std::unique_ptr<Kind>> make(const StrategyChoice& choice) const {

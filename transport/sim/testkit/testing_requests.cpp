@@ -27,7 +27,7 @@ std::function<void(const Operation*)> into(std::shared_ptr<std::optional<Result<
 }
 
 Result<void> without_value(const Result<bool>& result) {
-  return result ? Result<void>() : Result<void>(result.error());
+  return result.ok() ? Result<void>() : Result<void>(result.error());
 }
 
 bool done(const Operation&) { return true; }
@@ -60,22 +60,38 @@ Result<StartResult> Cluster::ensure(std::string_view node, std::vector<ChildSpec
   return all_or_error(start(node, std::move(specs), std::move(options)));
 }
 
-Pending<StopResult> Cluster::begin_stop(std::string_view node, std::vector<std::string> ids,
-                                        StopOptions options) {
+Pending<StopResult> Cluster::begin_end(std::string_view node, std::vector<std::string> ids,
+                                       StopOptions options, bool erases) {
   Pending<StopResult> pending;
   if (auto why = impl_->cannot_ask(node)) {
     pending.answer_->emplace(std::move(*why));
   } else {
-    const auto& op = impl_->cluster.stop(node, protocol::event::Select::ids, std::move(ids), options);
+    const auto& op = impl_->cluster.stop(node, protocol::event::Select::ids, std::move(ids), options, erases);
     impl_->expect(op, into(pending.answer_, [](const Operation& o) { return o.stopped; }));
   }
   return pending;
+}
+
+Pending<StopResult> Cluster::begin_stop(std::string_view node, std::vector<std::string> ids,
+                                        StopOptions options) {
+  return begin_end(node, std::move(ids), options, false);
+}
+
+Pending<StopResult> Cluster::begin_erase(std::string_view node, std::vector<std::string> ids,
+                                         StopOptions options) {
+  return begin_end(node, std::move(ids), options, true);
 }
 
 Result<StopResult> Cluster::stop(std::string_view node, std::vector<std::string> ids, StopOptions options) {
   const auto pending = begin_stop(node, std::move(ids), options);
   wait([&pending] { return pending.ready(); }, in_range(options.timeout));
   return pending.ready() ? pending.result() : Result<StopResult>(unanswered("stop", node));
+}
+
+Result<StopResult> Cluster::erase(std::string_view node, std::vector<std::string> ids, StopOptions options) {
+  const auto pending = begin_erase(node, std::move(ids), options);
+  wait([&pending] { return pending.ready(); }, in_range(options.timeout));
+  return pending.ready() ? pending.result() : Result<StopResult>(unanswered("erase", node));
 }
 
 Result<void> Cluster::Impl::await(Cluster& owner, const char* what, std::string_view name,

@@ -176,8 +176,9 @@ TEST_CASE("import: a misspelt field is found before anything is stored") {
   CHECK(mistake({{"total", 5}}, false).is_null());
   CHECK(mistake({{"total", 5}, {"rate", 1}, {"dropped", 1}}, false).is_null());
   CHECK(mistake({{"totl", 5}}, false).at("error").get<std::string>().find("totl") != std::string::npos);
-  CHECK(mistake({{"totl", 5}, {"rate", 1}}, true).is_null());
-  CHECK_FALSE(mistake({{"totl", 5}}, true).is_null());  // no worker could load it
+  CHECK(mistake({{"total", 5}, {"totl", 5}, {"rate", 1}}, true).is_null());
+  CHECK_FALSE(mistake({{"totl", 5}, {"rate", 1}}, true).is_null());  // it looks renamed
+  CHECK_FALSE(mistake({{"totl", 5}}, true).is_null());               // no worker could load it
   CHECK_FALSE(mistake({{"total", "five"}}, true).is_null());
 }
 
