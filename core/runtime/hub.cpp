@@ -77,6 +77,17 @@ Future<StopResult> Hub::stop_children_of(std::string parent, StopOptions options
   if (!impl_) return runtime::MovedFrom();
   return impl_->ask(request::Stop{StopBy::parent, {std::move(parent)}, options});
 }
+Future<StopResult> Hub::erase_children(std::vector<std::string> ids, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->ask(request::Stop{StopBy::ids, std::move(ids), options, true});
+}
+Future<StopResult> Hub::erase_child(std::string id, StopOptions options) {
+  return erase_children({std::move(id)}, options);
+}
+Future<StopResult> Hub::erase_children_of(std::string parent, StopOptions options) {
+  if (!impl_) return runtime::MovedFrom();
+  return impl_->ask(request::Stop{StopBy::parent, {std::move(parent)}, options, true});
+}
 Future<StartResult> Hub::ensure_children(std::vector<ChildSpec> specs, StartOptions options) {
   return ensure_all(std::move(specs), std::move(options),
                     [this](auto all, auto how) { return start_children(std::move(all), std::move(how)); });
@@ -256,6 +267,10 @@ Result<void> Hub::promote(std::string name, std::string endpoint) {
 Result<void> Hub::stop() {
   if (!impl_) return runtime::MovedFrom();
   return impl_->stop();
+}
+void Hub::abandon() {
+  if (impl_) impl_->skip_leave();
+  runtime::let_go(std::move(impl_));
 }
 void Hub::wait_for_signal() { runtime::checked(impl_).wait_for_signal(); }
 std::string Hub::termination_reason() const { return runtime::checked(impl_).termination_reason(); }

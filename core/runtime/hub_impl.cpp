@@ -83,6 +83,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (auto hosts = (*node)->start_hosts(std::move(*first_host)); !hosts) return hosts.error();
   impl->use(std::move(*node));
   if (impl->gateway_) impl->gateway_->open();
+  impl->leaves_at_end_ = true;
   return impl;
 }
 
@@ -100,6 +101,9 @@ Result<void> Hub::Impl::make_http_parts(const HubConfig& config) {
 }
 
 Hub::Impl::~Impl() {
+  if (leaves_at_end_ && termination_reason().empty())
+    if (const auto left = at_hub_priority([this] { return leave_and_stop(); }); !left)
+      log_.warn(LogPart::hub, "stop: " + left.error().message);
   if (gateway_) gateway_->close({});
   for (auto& node : nodes_) node->stop(StopWorkers::at_once);
   nodes_.empty() ? hooks_.stop() : hooks_.stop(node().config().shutdown_timeout);

@@ -62,6 +62,8 @@ class Hub::Impl final : public runtime::AdminHub {
   void unsubscribe(SubscriptionId id);
   Result<void> dispatch(request::Dispatch event) { return submit_unaltered(std::move(event), {}); }
   Result<void> stop();
+  /// The destructor does not call stop().
+  void skip_leave() { leaves_at_end_ = false; }
   void wait_for_signal();
   std::string termination_reason() const;
 
@@ -128,6 +130,7 @@ class Hub::Impl final : public runtime::AdminHub {
   mutable runtime::FigureHistory history_{boot_now()};
   Mutex life_{};  // stop and promote, one at a time
   bool stop_done_ PH_GUARDED_BY(life_) = false;
+  bool leaves_at_end_ = false;  ///< it has started, and was not abandoned
   // All lives of this hub; a call that began on an earlier one may still be under way in it.
   std::vector<std::unique_ptr<runtime::HubNode>> nodes_{};
   std::atomic<runtime::HubNode*> current_{nullptr};

@@ -89,8 +89,7 @@ Result<void> Hub::Impl::replace_node(std::string name, std::string endpoint) {
   }
   for (auto& cast : legacy.casts) [[maybe_unused]] const auto told = node().ingress().tell(std::move(cast));
   listener_.store(&node());
-  const auto all = all_or_error(std::move(started));
-  return all ? Result<void>() : Result<void>(all.error());
+  return started ? Result<void>() : started.error();
 }
 
 }  // namespace processhub

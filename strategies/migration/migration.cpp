@@ -1,4 +1,4 @@
-// The strategies that move a child: without its state (cold_swap) or with it (hot_swap).
+// The strategies that move a child: the old worker stops first (cold_swap), or last (hot_swap).
 #include <chrono>
 #include <string>
 #include <string_view>
@@ -8,29 +8,14 @@
 namespace processhub {
 namespace {
 
-class ColdSwap final : public Migration {
- public:
-  std::string_view name() const override { return "cold_swap"; }
-  MovePlan plan() const override { return {}; }
-};
-
-}  // namespace
-
-Result<std::unique_ptr<Migration>> make_cold_swap(const StrategyOptions& options) {
-  if (auto known = reject_unknown_options(options, {}); !known) return known.error();
-  return std::unique_ptr<Migration>(std::make_unique<ColdSwap>());
-}
-
-namespace {
-
 using std::chrono::milliseconds;
 
 constexpr milliseconds kLongest = std::chrono::hours(1);
 
-class HotSwap final : public Migration {
+class Swap final : public Migration {
  public:
-  explicit HotSwap(MovePlan plan) : plan_(plan) {}
-  std::string_view name() const override { return "hot_swap"; }
+  explicit Swap(MovePlan plan) : plan_(plan) {}
+  std::string_view name() const override { return plan_.hot ? "hot_swap" : "cold_swap"; }
   MovePlan plan() const override { return plan_; }
 
  private:
@@ -65,6 +50,13 @@ Result<void> read_fallback(const StrategyOptions& options, bool& cold) {
 
 }  // namespace
 
+Result<std::unique_ptr<Migration>> make_cold_swap(const StrategyOptions& options) {
+  MovePlan plan;
+  if (auto known = reject_unknown_options(options, {"handover"}); !known) return known.error();
+  if (auto read = read_option(options, "handover", plan.hand_over_state); !read) return read.error();
+  return std::unique_ptr<Migration>(std::make_unique<Swap>(plan));
+}
+
 Result<std::unique_ptr<Migration>> make_hot_swap(const StrategyOptions& options) {
   MovePlan plan;
   plan.hot = true;
@@ -79,7 +71,7 @@ Result<std::unique_ptr<Migration>> make_hot_swap(const StrategyOptions& options)
         read_time(options, "child_migration_timeout", milliseconds(100), plan.timeout)}) {
     if (!read) return read.error();
   }
-  return std::unique_ptr<Migration>(std::make_unique<HotSwap>(plan));
+  return std::unique_ptr<Migration>(std::make_unique<Swap>(plan));
 }
 
 }  // namespace processhub

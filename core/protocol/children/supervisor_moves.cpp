@@ -34,7 +34,7 @@ void Supervisor::stop_at_rest(const Uid& uid, bool patient) {
       child->state != LocalState::running)
     return stop(uid, StopReason::move);
   if (std::exchange(child->resting, true)) return;
-  freeze(*child, false, false);
+  freeze(*child, false, Urgency::serves);
   resting_.try_emplace(child->serial, Rest{ctx_.now}).first->second.patient = patient;
   enter(child->serial, Rest::Phase::serving, kServesOn);
 }
@@ -54,7 +54,7 @@ void Supervisor::go_on_resting(std::uint64_t serial) {
   if (child == nullptr || child->state != LocalState::running || rest.phase == Rest::Phase::over) {
     resting_.erase(found);
   } else if (rest.phase == Rest::Phase::serving) {
-    freeze(*child, false, true);
+    freeze(*child, false, Urgency::holds);
     enter(serial, Rest::Phase::holding, plan_hold(*child, rest));
   } else if (rest.phase == Rest::Phase::pausing) {
     child->resting = false;
@@ -159,9 +159,41 @@ void Supervisor::on(event::WorkerFrozen& frozen) {
   if (!leftovers.empty()) events_.on_undelivered(std::move(leftovers), id);
 }
 
+void Supervisor::retire(const LocalChild& child, std::shared_ptr<const Bytes> state) {
+  PH_CHECK(child.state == LocalState::frozen && !retired_.contains(child.uid));
+  retired_[child.uid] = {std::move(state)};
+  ctx_.emit(effect::StopWorker{child.serial, StopReason::move});
+}
+
+/// However the worker has ended, its state is saved. A child that was thawed meanwhile starts again.
+void Supervisor::on_retired_down(LocalChild& child, event::WorkerDown& down) {
+  const auto id = child.spec->spec.id;
+  retired_.at(child.uid).is_down = true;
+  if (std::exchange(child.renewed, false))
+    revive(child);
+  else
+    events_.on_retired(child);
+  if (!down.leftovers.empty()) events_.on_undelivered(std::move(down.leftovers), id);
+}
+
+void Supervisor::revive(LocalChild& child) {
+  end_demotion(child);
+  ++child.restarts;
+  launch(child, StartReason::move, std::move(retired_.extract(child.uid).mapped().state));
+  child.reason = RunReason::restart;  // it has not arrived from another node
+  write_row(child, InstanceState::restarting);
+}
+
 void Supervisor::thaw(LocalChild& child, std::uint64_t epoch) {
   if (child.state != LocalState::frozen) return;
   if (epoch != 0) child.epoch = epoch;
+  if (const auto retired = retired_.find(child.uid); retired != retired_.end()) {
+    if (retired->second.is_down) return revive(child);
+    child.state = LocalState::stopping;
+    child.stop_reason = StopReason::move;
+    child.renewed = true;
+    return write_row(child, InstanceState::restarting);
+  }
   child.state = LocalState::running;
   ctx_.emit(effect::ResumeWorker{child.serial, child.generation(ctx_.self())});
   write_row(child, child.demoting ? InstanceState::moving : InstanceState::running);
@@ -202,7 +234,7 @@ bool Supervisor::refuses_state(const LocalChild& child, const event::WorkerDown&
 
 void Supervisor::step_back(LocalChild& child) {
   child.role = Role::passive;
-  tell_role(child, Role::passive);  // its first turn
+  if (!retired_.contains(child.uid)) tell_role(child, Role::passive);  // its first turn
   thaw(child, 0);
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/check.hpp"
+#include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -27,8 +28,37 @@ Handover::Handover(Context& context, Registry& registry, Links& links, Membershi
       links_(links),
       membership_(membership),
       supervisor_(supervisor),
-      plan_(plan),
-      events_(events) {}
+      events_(events) {
+  use(plan);
+}
+
+void Handover::use(MovePlan plan) {
+  plan_ = plan.hot ? plan
+                   : MovePlan{.hand_over_state = plan.hand_over_state,
+                              .data_wait = std::chrono::seconds(3),
+                              .timeout = std::chrono::seconds(10)};
+}
+
+bool Handover::carries(const Child& child) const {
+  if (child.durable() || plan_.hot) return !child.durable();
+  const auto type = hash64(child.spec->spec.kind->type);
+  const auto offers_it = [&](NodeId node) {
+    const auto member = membership_.members().find(node);
+    return member == membership_.members().end() || offers_handover(member->second.record.types, type);
+  };
+  const auto takes_part = [&](const Entry& e) {
+    return !e.listed() || !membership_.is_up(e.node) || offers_it(e.node);
+  };
+  return plan_.hand_over_state && offers_handover(ctx_.identity.types, type) &&
+         std::ranges::all_of(child.owners(), offers_it) && std::ranges::all_of(child.entries(), takes_part);
+}
+
+/// After failed cold moves, the pause and the patience grow by this factor.
+unsigned Handover::stretch(const Uid& uid) const {
+  constexpr unsigned kMostDoublings = 6;
+  const auto failed = failed_moves_.find(uid);
+  return failed == failed_moves_.end() ? 1U : 1U << std::min(failed->second, kMostDoublings);
+}
 
 Handover::Outgoing* Handover::outgoing(const Uid& uid) {
   const auto it = outgoing_.find(uid);
@@ -50,13 +80,13 @@ void Handover::begin_looking() {
 
 /// Others may be quicker by then: the pause differs from try to try.
 void Handover::later(const Uid& uid) {
-  not_before_[uid] = ctx_.now + kPause + Duration(ctx_.rng.below(kPauseSpread));
+  not_before_[uid] = ctx_.now + kPause * stretch(uid) + Duration(ctx_.rng.below(kPauseSpread));
   begin_looking();
 }
 
 // -- at the source
 
-Handover::Giving Handover::give(const LocalChild& local, NodeId to) {
+Handover::Giving Handover::give(const LocalChild& local, NodeId to, bool goes_on) {
   auto* out = outgoing(local.uid);
   if (out != nullptr && out->serial == local.serial) {
     if (out->unwanted) return Giving::not_now;
@@ -65,11 +95,15 @@ Handover::Giving Handover::give(const LocalChild& local, NodeId to) {
     if (out->to == to && out->phase == Phase::frozen && !out->all_sent) send_state(local.uid, *out);
     return Giving::under_way;
   }
-  if (const auto pause = not_before_.find(local.uid); pause != not_before_.end() && ctx_.now < pause->second)
+  if (const auto pause = not_before_.find(local.uid);
+      pause != not_before_.end() && ctx_.now < pause->second) {
+    if (supervisor_.is_exiting())
+      pause->second = std::min(pause->second, ctx_.now + kPause + Duration(kPauseSpread));
     return Giving::not_now;
+  }
   if (local.state != LocalState::running || local.demoting || supervisor_.is_prepared(local.uid))
     return Giving::not_now;
-  begin(local, to);
+  begin(local, to).retires = !plan_.hot && !goes_on;
   return Giving::begun;
 }
 
@@ -81,7 +115,7 @@ Handover::Outgoing& Handover::begin(const LocalChild& local, NodeId to) {
   fresh.attempt = ++last_attempt_;
   fresh.since = ctx_.now;
   fresh.due = ctx_.now + plan_.data_wait / 2;
-  supervisor_.freeze(local, plan_.hand_over_state, false);
+  supervisor_.freeze(local, plan_.hand_over_state, Urgency::serves);
   begin_looking();
   return fresh;
 }
@@ -91,8 +125,9 @@ bool Handover::merge_into(const LocalChild& local, NodeId winner) {
   auto* out = outgoing(local.uid);
   if (out != nullptr && out->serial != local.serial) out = nullptr;
   if (out == nullptr) {
-    if (!plan_.hot || !plan_.hand_over_state || local.state != LocalState::running || local.demoting)
-      return false;
+    const auto* child = registry_.find(local.uid);
+    const bool has_state = plan_.hand_over_state && child != nullptr && child->spec && carries(*child);
+    if (!has_state || local.state != LocalState::running || local.demoting) return false;
     out = &begin(local, winner);
   }
   if (out->merged || !plan_.hand_over_state || out->phase == Phase::committed) return false;
@@ -104,8 +139,10 @@ bool Handover::merge_into(const LocalChild& local, NodeId winner) {
   if (out->phase == Phase::frozen) {
     out->due = ctx_.now + kMergeAgain;
     send_state(local.uid, *out);
-  } else if (!std::exchange(out->held, true)) {
-    supervisor_.freeze(local, true, true);  // what it did from now on would be lost if it cannot be merged
+  } else if (out->phase == Phase::freezing && out->urgency == Urgency::serves) {
+    out->urgency = Urgency::holds;
+    supervisor_.freeze(local, true,
+                       out->urgency);  // what it did from now on would be lost if it cannot be merged
   }
   return true;
 }
@@ -118,13 +155,27 @@ void Handover::on_frozen(const LocalChild& local, event::WorkerFrozen& frozen) {
   PH_CHECK(out->phase == Phase::freezing && out->sent == 0);  // an attempt has exactly one state
   if (frozen.state.size() > ctx_.config.max_message_size) {
     const auto size = std::to_string(frozen.state.size());
-    return refuse(local, "its state has " + size + " bytes, more than max_message_size");
+    return refuse(local, "its state has " + size + " bytes, more than max_message_size", true);
   }
-  out->phase = Phase::frozen;
   out->has_state = frozen.has_state;
-  out->state = std::move(frozen.state);
-  out->due = ctx_.now + (out->merging ? kMergeAgain : patience(local, out->to));
-  send_state(local.uid, *out);
+  out->state = std::make_shared<const Bytes>(std::move(frozen.state));
+  if (!out->retires || out->merging) return offer_state(local, *out);
+  out->phase = Phase::retiring;
+  out->due = kNever;  // shutdown_timeout limits the worker's end
+  supervisor_.retire(local, out->has_state ? out->state : nullptr);
+}
+
+void Handover::on_retired(const LocalChild& local) {
+  auto* out = outgoing(local.uid);
+  PH_CHECK(out != nullptr && out->phase == Phase::retiring);
+  if (!out->merging && !membership_.is_up(out->to)) return undo(local.uid, "its target is gone");
+  offer_state(local, *out);
+}
+
+void Handover::offer_state(const LocalChild& local, Outgoing& out) {
+  out.phase = Phase::frozen;
+  out.due = ctx_.now + (out.merging ? kMergeAgain : patience(local, out.to));
+  send_state(local.uid, out);
 }
 
 /// The worker of a passive one has to end before the new one is built.
@@ -132,28 +183,32 @@ Duration Handover::patience(const LocalChild& local, NodeId to) const {
   const auto* child = registry_.find(local.uid);
   const auto* there = child == nullptr ? nullptr : child->entry_of(to);
   const bool ends_first = there != nullptr && there->listed();
-  return ends_first ? plan_.timeout + supervisor_.shutdown_timeout(local) : plan_.timeout;
+  const auto timeout = plan_.timeout * stretch(local.uid);  // the target's constructor may be slow
+  return ends_first ? timeout + supervisor_.shutdown_timeout(local) : timeout;
 }
 
 void Handover::on_freeze_failed(const LocalChild& local, const event::WorkerFrozen& answer) {
   const auto* out = outgoing(local.uid);
   // The move has become a merge since, which cannot be deferred.
-  if (out != nullptr && out->merging && answer.deferred) return supervisor_.freeze(local, true, true);
+  if (out != nullptr && out->merging && answer.deferred)
+    return supervisor_.freeze(local, true, Urgency::holds);
   if (out != nullptr && out->merging) {
     ctx_.note(LogPart::moves, LogLevel::warn, "ends without being merged (" + answer.why + ")",
               local.spec->spec.id);
     return supervisor_.stop(local.uid, StopReason::conflict);
   }
-  if (!answer.deferred && (!answer.busy || plan_.cold_if_refused)) return refuse(local, answer.why);
+  if (!answer.deferred && (!answer.busy || plan_.cold_if_refused || !plan_.hot))
+    return refuse(local, answer.busy && !plan_.hot ? "a handler did not return in time" : answer.why, true);
   ctx_.note(LogPart::moves, LogLevel::info, "move postponed: " + answer.why, local.spec->spec.id);
   undo(local.uid, answer.why);
 }
 
-/// Its state is not to be had: the config says what follows. Other children do not notice.
-void Handover::refuse(const LocalChild& local, const std::string& why) {
+/// Its state is not to be had: the config says what follows. Other children do not notice. After a failure of
+/// its own worker in a cold move, a node that exits has nothing to wait for.
+void Handover::refuse(const LocalChild& local, const std::string& why, bool is_own_failure) {
   const auto uid = local.uid;
   const auto& id = local.spec->spec.id;
-  if (!plan_.cold_if_refused) {
+  if (!plan_.cold_if_refused && !(is_own_failure && !plan_.hot && supervisor_.is_exiting())) {
     stuck_[uid] = {local.serial, false, why};
     ctx_.note(LogPart::moves, LogLevel::warn,
               "stays on this node for now: its state cannot be handed over (" + why + ")", id);
@@ -170,6 +225,7 @@ void Handover::undo(const Uid& uid, const std::string& why) {
   if (const auto* out = outgoing(uid); out != nullptr && out->phase == Phase::frozen && !out->merging)
     links_.send(out->to, Lane::control, HandoverAbort{uid, out->attempt, why});
   later(uid);
+  if (!plan_.hot) ++failed_moves_[uid];
   ++ctx_.meters.moves_undone;
   if (auto* local = supervisor_.find(uid)) thaw(*local, 0);
 }
@@ -204,17 +260,17 @@ void Handover::send_state(const Uid& uid, Outgoing& out) {
 
 /// False: the session is full.
 bool Handover::send_pieces(const Uid& uid, Outgoing& out, std::uint64_t& budget) {
-  PH_CHECK(out.phase == Phase::frozen && out.sent <= out.state.size());
+  PH_CHECK(out.phase == Phase::frozen && out.sent <= out.state->size());
   while (!out.all_sent) {
-    const auto size = std::min<std::uint64_t>(kPiece, out.state.size() - out.sent);
+    const auto size = std::min<std::uint64_t>(kPiece, out.state->size() - out.sent);
     if (budget < size || links_.half_full(out.to)) return false;
     HandoverState piece;
     piece.uid = uid;
     piece.attempt = out.attempt;
     piece.has_state = out.has_state;
-    piece.total = out.state.size();
+    piece.total = out.state->size();
     piece.offset = out.sent;
-    piece.piece = out.state.substr(out.sent, size);
+    piece.piece = out.state->substr(out.sent, size);
     piece.merge = out.merging;
     if (const auto* local = supervisor_.find(uid)) {
       piece.epoch = local->epoch;
@@ -223,7 +279,7 @@ bool Handover::send_pieces(const Uid& uid, Outgoing& out, std::uint64_t& budget)
     if (!links_.send(out.to, Lane::data, piece, Sending::in_flow(uid.hash()))) return false;
     budget -= size;
     out.sent += size;
-    out.all_sent = out.sent == out.state.size();
+    out.all_sent = out.sent == out.state->size();
   }
   return true;
 }
@@ -292,7 +348,7 @@ Handover::Fate Handover::fate(const Child& child, bool beaten, bool goes_on) {
   const bool up = membership_.is_up(out->to);
   if (listed && !there->listed()) return Fate::taken;  // it ran there, and has moved on
   if (listed && up && !(plan_.confirm && there->state == InstanceState::starting)) {
-    out->state = {};
+    out->state = std::make_shared<const Bytes>();
     const bool needs_instance = several_ && child.has_owner(ctx_.self());
     if (goes_on || needs_instance || plan_.retention == Duration::zero() ||
         membership_.status() == MemberStatus::leaving)
@@ -335,13 +391,14 @@ void Handover::on(NodeId from, const HandoverAbort& m) {
   }
   if (local == nullptr) return;
   if (m.why.empty()) return thaw(*local, 0);  // it does not want it any more
-  refuse(*local, from.str() + ": " + m.why);
+  refuse(*local, from.str() + ": " + m.why, false);
 }
 
 void Handover::forget(const Uid& uid) {
   outgoing_.erase(uid);
   not_before_.erase(uid);
   stuck_.erase(uid);
+  failed_moves_.erase(uid);
   merged_.erase(uid);
   const auto* in = incoming(uid);
   if (in != nullptr && (in->phase == Phase::preparing || in->phase == Phase::ready)) incoming_.erase(uid);
@@ -384,8 +441,9 @@ void Handover::on_member_gone(NodeId node) {
 
 std::string Handover::why_stuck(const LocalChild& local, bool belongs_here) const {
   const auto found = stuck_.find(local.uid);
-  if (found == stuck_.end() || found->second.serial != local.serial) return {};
+  if (found == stuck_.end()) return {};
   const auto& [serial, waits, why] = found->second;
+  if (serial != local.serial && (waits || plan_.hot)) return {};  // a failed cold move replaces the worker
   if (waits) return "its state cannot be read here, and is kept for a node that can (" + why + ")";
   return belongs_here ? "" : "it stays on this node: its state cannot be handed over (" + why + ")";
 }
@@ -394,8 +452,8 @@ void Handover::list_one(const Uid& uid, NodeId from, NodeId to, Phase phase, Tim
                         std::vector<MoveInfo>& out) const {
   const auto* child = registry_.find(uid);
   if (child == nullptr || !child->spec) return;
-  static constexpr std::array kNames = {"saving",    "sending",  "committed", "arriving",
-                                        "reserving", "building", "ready"};
+  static constexpr std::array kNames = {"saving",   "stopping",  "sending",  "committed",
+                                        "arriving", "reserving", "building", "ready"};
   out.push_back(
       {child->spec->spec.id, from, to, kNames.at(static_cast<std::size_t>(phase)), ctx_.now - since});
 }
@@ -433,11 +491,8 @@ void Handover::on_overdue(const Uid& uid, Outgoing& out) {
   const auto* local = supervisor_.find(uid);
   if (local == nullptr || local->serial != out.serial) {
     outgoing_.erase(uid);  // it crashed meanwhile: the next try begins anew
-  } else if (out.phase == Phase::freezing && !std::exchange(out.held, true)) {
-    out.due = ctx_.now + plan_.data_wait / 2;
-    supervisor_.freeze(*local, plan_.hand_over_state, true);
   } else if (out.phase == Phase::freezing) {
-    supervisor_.cancel_freeze(*local);  // answered in any case
+    hurry_freeze(*local, out);
   } else if (out.phase == Phase::frozen && out.merging) {
     out.due = ctx_.now + kMergeAgain;
     out.sent = 0;
@@ -451,6 +506,17 @@ void Handover::on_overdue(const Uid& uid, Outgoing& out) {
   } else {
     commit(uid, out);
   }
+}
+
+/// A hot move is postponed for a busy worker. A cold move interrupts its handlers, as a stop would.
+void Handover::hurry_freeze(const LocalChild& local, Outgoing& out) {
+  if (out.urgency >= (plan_.hot ? Urgency::holds : Urgency::forced))
+    return supervisor_.cancel_freeze(local);  // answered in any case
+  out.urgency = out.urgency == Urgency::serves ? Urgency::holds : Urgency::forced;
+  out.due =
+      ctx_.now + (out.urgency == Urgency::holds ? plan_.data_wait / 2
+                                                : std::max(supervisor_.shutdown_timeout(local), kPause));
+  supervisor_.freeze(local, plan_.hand_over_state, out.urgency);
 }
 
 Time Handover::next_deadline() const { return std::min(look_due_, send_due_); }

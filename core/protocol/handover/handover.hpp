@@ -14,6 +14,9 @@
 // higher epoch if the target may have run). A target that is ready and sees its source gone runs, if the
 // child is still its own to take. Each step is repeated until the next one follows, and harmless if repeated.
 //
+// In a cold move the frozen worker stops before its state is sent, so two workers never overlap. If the child
+// goes on at its source after all, a new worker gets that state.
+//
 // The same way an active instance gives its state and its role to a passive one: that one's worker starts
 // again with the state, the word to run makes it active, and the source goes on as a passive one.
 #pragma once
@@ -55,15 +58,18 @@ class Handover {
   Handover(Context& context, Registry& registry, Links& links, Membership& membership, Supervisor& supervisor,
            MovePlan plan, HandoverEvents& events);
 
-  void use(MovePlan plan) { plan_ = plan; }
+  void use(MovePlan plan);
   bool hot() const { return plan_.hot; }
+  /// The child moves by a handover. In a cold move, its class needs a state, and each node that runs it or is
+  /// to run it has to offer the handover.
+  bool carries(const Child& child) const;
   std::size_t incoming() const { return incoming_.size(); }
   std::size_t outgoing() const { return outgoing_.size(); }
 
   // -- at the source
   enum class Giving : std::uint8_t { begun, under_way, not_now };
-  /// `to` asks for a child that runs here, or that is on its way.
-  Giving give(const LocalChild& local, NodeId to);
+  /// `to` asks for a child that runs here, or that is on its way. `goes_on`: only its role moves.
+  Giving give(const LocalChild& local, NodeId to, bool goes_on);
   /// Of a frozen child: what became of it. `goes_on`: here, too, as a passive one.
   enum class Fate : std::uint8_t { wait, taken, back };
   Fate fate(const Child& child, bool beaten, bool goes_on);
@@ -100,6 +106,7 @@ class Handover {
   /// Its worker here has ended.
   void forget(const Uid& uid);
   void on_frozen(const LocalChild& local, event::WorkerFrozen& frozen);
+  void on_retired(const LocalChild& local);
   void on_freeze_failed(const LocalChild& local, const event::WorkerFrozen& answer);
   void on_prepared(const LocalChild& local);
   void on_prepare_failed(const LocalChild& local, const std::string& why, bool state_refused);
@@ -122,6 +129,7 @@ class Handover {
 
   enum class Phase : std::uint8_t {
     freezing,   ///< source: asked its worker to
+    retiring,   ///< source: has the state, and waits for the end of its worker
     frozen,     ///< source: sends, or has sent, the state
     committed,  ///< source: the target may run
     arriving,   ///< target: not all of the state is here
@@ -135,13 +143,14 @@ class Handover {
     std::uint64_t attempt = 0;
     Phase phase = Phase::freezing;
     bool has_state = false;
-    bool queued = false;   ///< in sending_
-    bool held = false;     ///< its worker takes no messages any more
+    bool queued = false;  ///< in sending_
+    Urgency urgency = Urgency::serves;
+    bool retires = false;  ///< its worker ends before the state is sent
     bool merging = false;  ///< `to` runs it already
     bool merged = false;
     bool refused = false;   ///< the target took it back after the commit
     bool unwanted = false;  ///< by the target; whether it goes on here has to be found out
-    Bytes state{};
+    std::shared_ptr<const Bytes> state{};
     std::uint64_t sent = 0;  ///< bytes, in this session
     bool all_sent = false;
     std::uint64_t epoch = 0;  ///< the target's
@@ -180,7 +189,10 @@ class Handover {
   void drop(const Uid& uid);
   bool send_pieces(const Uid& uid, Outgoing& out, std::uint64_t& budget);
   void undo(const Uid& uid, const std::string& why);
-  void refuse(const LocalChild& local, const std::string& why);
+  void refuse(const LocalChild& local, const std::string& why, bool is_own_failure);
+  void offer_state(const LocalChild& local, Outgoing& out);
+  void hurry_freeze(const LocalChild& local, Outgoing& out);
+  unsigned stretch(const Uid& uid) const;
   void commit(const Uid& uid, Outgoing& out);
   void say_ready(const Uid& uid, Incoming& in);
   void later(const Uid& uid);
@@ -193,7 +205,7 @@ class Handover {
   Links& links_;
   Membership& membership_;
   Supervisor& supervisor_;
-  MovePlan plan_;
+  MovePlan plan_{};
   HandoverEvents& events_;
   std::map<Uid, Outgoing> outgoing_{};
   std::map<Uid, Incoming> incoming_{};
@@ -203,7 +215,8 @@ class Handover {
   };
   std::map<std::pair<Uid, NodeId>, Merging> merging_{};  ///< states that are not all here
   std::map<Uid, std::set<Generation>> merged_{};         ///< of instances that lost against ours
-  std::map<Uid, Time> not_before_{};  ///< moves that came to nothing are not tried again at once
+  std::map<Uid, Time> not_before_{};        ///< moves that came to nothing are not tried again at once
+  std::map<Uid, unsigned> failed_moves_{};  ///< cold ones, in a row; each may cost the child a restart
   /// Of one life of a child whose state could not be read where it was to go.
   struct Stuck {
     std::uint64_t serial = 0;

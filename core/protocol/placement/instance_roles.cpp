@@ -33,8 +33,7 @@ bool InstanceRoles::has_passive(const Child& child) {
 /// one. Without a state to hand over, a source ends before its target starts, so released rows stay paired.
 NodeId InstanceRoles::giver(const Child& child) const {
   if (const auto* active = predecessor(child)) return active->node;
-  if (handover_.hot() && !child.durable())
-    return handover_.is_heir(child.uid) ? NodeId() : source_of(sources(child));
+  if (handover_.carries(child)) return handover_.is_heir(child.uid) ? NodeId() : source_of(sources(child));
   std::vector<NodeId> givers;
   std::vector<NodeId> takers;
   std::uint64_t before = 0;

@@ -39,9 +39,7 @@ class InstanceRoles {
     return replicated(child) && (strategy().one_active() || child.durable());
   }
   /// Who becomes active gets the state of the one that was. That of a durable child is in the store.
-  bool hand_over(const Child& child) const {
-    return one_active(child) && handover_.hot() && !child.durable();
-  }
+  bool hand_over(const Child& child) const { return one_active(child) && handover_.carries(child); }
 
   Role wanted(const Child& child, NodeId node) const;
   /// What a new instance starts as. Beside an active one it waits as passive until that one has stepped back.

@@ -124,7 +124,7 @@ void Placement::use(Child& child, std::uint64_t epoch, bool good) {
 }
 
 void Placement::promote(const Child& child, std::uint64_t epoch) {
-  if (!events_.on_becoming_active(child, instances(child).loss())) return;
+  if (!events_.on_becoming_active(child, instances(child).may_have_crashed())) return;
   ctx_.note(LogPart::moves, LogLevel::info, "active here from now on", child.spec->spec.id);
   auto& local = *supervisor_.find(child.uid);
   if (!local.durable()) return supervisor_.promote(local, epoch);
@@ -149,8 +149,8 @@ void Placement::start_reserved(Child& child, std::uint64_t epoch) {
   if (moved) ask_for_next();
   const auto first_role = roles_.at_start(child, child.owners());
   if (first_role == Role::passive && !moved && mutated(Mutation::planned_start_is_a_crash))
-    events_.on_becoming_active(child, Loss::certain);
-  if (first_role == Role::passive || events_.on_becoming_active(child, instances(child).loss()))
+    events_.on_becoming_active(child, true);
+  if (first_role == Role::passive || events_.on_becoming_active(child, instances(child).may_have_crashed()))
     supervisor_.start(child, epoch, first_role, reason, false);
 }
 

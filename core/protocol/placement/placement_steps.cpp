@@ -174,7 +174,7 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::drop_row:
       return show(child, InstanceState::released, 0);
     case Act::remove:
-      if (events_.on_becoming_active(child, instances(child).loss()))
+      if (events_.on_becoming_active(child, instances(child).may_have_crashed()))
         events_.remove_child(child, Removal::node_lost);
       return;
     case Act::ask_last_words:
@@ -288,8 +288,8 @@ void Placement::on(NodeId from, const MoveRequest& request) {
     const bool hot = facts_.hands_over(*child) &&
                      (local->state == LocalState::running || local->state == LocalState::frozen ||
                       local->state == LocalState::starting);
-    if (hot && handover_.give(*local, from) != Handover::Giving::begun) continue;
-    if (hot && roles_.goes_on_as_passive(*child, *local, from)) continue;  // only its role moves
+    const bool goes_on = hot && roles_.goes_on_as_passive(*child, *local, from);  // only its role moves
+    if (hot && (handover_.give(*local, from, goes_on) != Handover::Giving::begun || goes_on)) continue;
     if (hot) news_.leaving(item.uid, from);
     ids.push_back(child->spec->spec.id);
     if (!hot) going.push_back(item.uid);

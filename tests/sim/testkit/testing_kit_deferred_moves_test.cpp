@@ -98,7 +98,7 @@ TEST_CASE("may_move: a worker that stays busy moves after max_move_delay") {
       CHECK(took >= limit);
       CHECK(took < limit + 1s);
       CHECK(w.cluster.settle());
-      CHECK(w.cluster.worker<Match>("m")->played == (kind == Kind::cold ? 0 : 1));
+      CHECK(w.cluster.worker<Match>("m")->played == 1);
     }
   }
 }

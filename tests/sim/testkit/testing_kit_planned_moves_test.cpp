@@ -121,7 +121,8 @@ TEST_CASE("calls: a string_view in an answer is valid as long as its Result") {
   const std::string second(100, 'b');
   CHECK(pair.cluster.call<std::string>("b", "x", Quote{first}).value() == first);
   const auto one = pair.cluster.call<std::string_view>("b", "x", Echo{first});
-  CHECK(pair.cluster.call<std::string_view>("b", "x", Echo{second}).value() == second);
+  const auto other = pair.cluster.call<std::string_view>("b", "x", Echo{second});
+  CHECK(other.value() == second);
   CHECK(one.value() == first);
 }
 

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <mutex>
 
@@ -40,6 +41,44 @@ TEST_CASE("hub: a config, a strategy or a worker type that is wrong is refused w
   CHECK(twice.error().message.find("counter") != std::string::npos);
 }
 
+TEST_CASE("hub: its destructor stops the workers, and abandon() does not") {
+  struct Polite : Worker {
+    explicit Polite(std::atomic<int>& count) : stops(count) {}
+    void on_stop(StopReason why) override { stops += why == StopReason::shutdown ? 1 : 100; }
+    std::atomic<int>& stops;
+  };
+  for (const bool abandons : {false, true}) {
+    std::atomic<int> stops{0};
+    {
+      const auto make = [&] { return std::make_unique<Polite>(stops); };
+      auto hub = Hub::start(config(), WorkerTypes{}.add<Polite>("polite", make)).value();
+      REQUIRE(hub.start_child({.id = "p", .type = "polite"}).get());
+      if (abandons) hub.abandon();
+    }
+    CHECK(stops == (abandons ? 0 : 1));
+  }
+}
+
+TEST_CASE("hub: an entity type with a state must say whether it is durable") {
+  struct Cart : Worker {
+    int& state() { return items; }
+    int items = 0;
+  };
+  CHECK(Hub::start(config(), WorkerTypes{}.entity<Cart>("cart")).error().message.contains("durable = false"));
+  CHECK(Hub::start(config(), WorkerTypes{}.entity<Cart>("cart", {.durable = false})));
+  CHECK(Hub::start(HubConfig::from_text("log_level = off\n[entity.cart]\ndurable = false").value(),
+                   WorkerTypes{}.entity<Cart>("cart")));
+}
+
+TEST_CASE("hub: an empty prefix, tag or parent selects nothing") {
+  auto hub = start();
+  start_counter(hub, "c1");
+  for (const auto& ended :
+       {hub.stop_by_prefix(""), hub.stop_by_tag(""), hub.stop_children_of(""), hub.erase_children_of("")})
+    CHECK(ended.get().error().code == ErrorCode::invalid);
+  CHECK(hub.lookup("c1"));
+}
+
 TEST_CASE("hub: two hubs of one program do not know each other") {
   auto first = start();
   auto c = config();
@@ -59,9 +98,9 @@ TEST_CASE("hub: two hubs of one program place by load, each its own children") {
   for (auto* hub : {&first, &second}) {
     start_counter(*hub, "c1");
     start_counter(*hub, "c2");
-    CHECK(hub->lookup("c1")->instances.size() == 1);
+    CHECK(hub->lookup("c1").value().instances.size() == 1);
   }
-  first.stop();
+  first.stop().ignore();
   CHECK(second.lookup("c2"));
   start_counter(second, "c3");
 }
@@ -238,7 +277,7 @@ TEST_CASE("hub: promote keeps the state of its children, whoever calls them mean
   REQUIRE(made);
   auto& hub = *made;
   REQUIRE(eventually([&] { return hub.active_of("child").has_value(); }));
-  const auto before = hub.lookup("child")->instances.at(0).generation;
+  const auto before = hub.lookup("child").value().instances.at(0).generation;
   std::atomic<bool> done{false};
   std::int64_t counted = 0;
   std::int64_t unknown = 0;
@@ -264,7 +303,7 @@ TEST_CASE("hub: promote keeps the state of its children, whoever calls them mean
   const auto total = hub.call<Total>("child", Get{}, 10s).get()->total;
   CHECK(total >= counted);
   CHECK(total <= counted + unknown);
-  CHECK(before < hub.lookup("child")->instances.at(0).generation);  // a fencing token never falls
+  CHECK(before < hub.lookup("child").value().instances.at(0).generation);  // a fencing token never falls
   CHECK(hub.children_of("parent").size() == 1);
   CHECK(Ledger::noted("stopped: move") == 2);
   CHECK(Ledger::noted("started: move") == 2);

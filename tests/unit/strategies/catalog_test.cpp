@@ -52,7 +52,7 @@ TEST_CASE(
   CHECK(set->distribution->name() == "rendezvous");
   CHECK(set->redundancy->replicas(three_nodes()) == 3);
   config.distribution.name = "centralized_load_balancer";
-  CHECK(builtin_strategies().build(config)->distribution->name() == "load_balancer");
+  CHECK(builtin_strategies().build(config).value().distribution->name() == "load_balancer");
   config.redundancy.options["factor"] = "2";
   const auto refused = builtin_strategies().build(config);
   REQUIRE_FALSE(refused.ok());
@@ -116,7 +116,7 @@ TEST_CASE("catalog: a row of the user's own stands beside the built-in ones, a r
   catalog.add_partition_tolerance("never", make).add_partition_tolerance("divergence", make);
   CHECK(catalog.names().size() == rows + 1);
   HubConfig config;
-  CHECK(catalog.build(config)->partition_tolerance->name() == "never");
+  CHECK(catalog.build(config).value().partition_tolerance->name() == "never");
 }
 
 TEST_CASE("catalog: a factory that makes nothing is an error and no crash") {

@@ -29,7 +29,7 @@ std::vector<std::string> owners(const Distribution& guided, const std::vector<st
 TEST_CASE("guided: the owners are the named nodes that are there, in their order, whatever their life") {
   const auto guided = make_guided({}).value()->name();
   CHECK(guided == "guided");
-  auto strategy = std::move(*make_guided({}));
+  auto strategy = *make_guided({});
   strategy->prepare(view_of({"a", "b", "c"}, 7));
   using Names = std::vector<std::string>;
   CHECK(owners(*strategy, {"c", "a"}, 2) == Names{"c/7", "a/7"});
@@ -40,7 +40,7 @@ TEST_CASE("guided: the owners are the named nodes that are there, in their order
 }
 
 TEST_CASE("guided: a start that does not say where is refused, with what was expected") {
-  auto strategy = std::move(*make_guided({}));
+  auto strategy = *make_guided({});
   const auto view = view_of({"a", "b", "c"});
   const auto why = [&](std::vector<std::string> nodes, std::size_t replicas) {
     const auto checked = strategy->check(on(std::move(nodes)), replicas, view);
@@ -58,7 +58,7 @@ TEST_CASE("guided: a start that does not say where is refused, with what was exp
 }
 
 TEST_CASE("guided: a node's score is its place among those that are named") {
-  auto strategy = std::move(*make_guided({}));
+  auto strategy = *make_guided({});
   strategy->prepare(view_of({"a", "b", "c"}));
   std::vector<NodeScore> scores;
   const std::vector<std::string> named = {"c", "z", "a"};

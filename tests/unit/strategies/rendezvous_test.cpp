@@ -77,7 +77,7 @@ TEST_CASE("rendezvous: a restarted node gets its old children back, because only
   HubView view;
   for (const auto& [name, weight] : equal_nodes(4))
     view.members.push_back({NodeId::of(name, 99), weight, {}, {}});
-  auto after = std::move(make_rendezvous({}).value());
+  auto after = make_rendezvous({}).value();
   after->prepare(view);
   for (int i = 0; i < 1'000; ++i) {
     std::vector<NodeId> out;

@@ -10,8 +10,8 @@ namespace processhub {
 struct MovePlan {
   /// false: stop, then start (cold). true: start, hand over, switch, stop (hot)
   bool hot = false;
+  bool hand_over_state = true;  ///< false: the new worker starts from its args
   // The rest counts for hot moves only.
-  bool hand_over_state = true;   ///< false: the new worker starts from its args
   bool confirm = false;          ///< the old one lets go only when the new one's on_start has returned
   bool cold_if_refused = false;  ///< a state that cannot be had: move without it; false: stay, try again
   Duration retention{};          ///< the old one is kept frozen for so long after the new one runs

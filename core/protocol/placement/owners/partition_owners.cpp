@@ -13,13 +13,16 @@ PartitionOwners::Known& PartitionOwners::known() const {
   auto& known = known_.emplace(Known{membership_.eligible_view()});
   known.offers = membership_.offers().of(known.view);
   std::set<std::uint64_t> declared;
+  std::set<std::uint64_t> stored;
   const auto declare = [&](const OfferedTypes& types) {
     if (types) declared.insert(types->begin(), types->end());
+    if (offers_store(types)) stored.insert(types->begin(), types->end());
   };
   declare(ctx_.identity.types);
   for (const auto& [node, member] : membership_.members())
     if (!membership_.has_left(node) || membership_.said_leave(node)) declare(member.record.types);
   known.declared = {std::make_shared<const std::vector<std::uint64_t>>(declared.begin(), declared.end())};
+  known.stored = {std::make_shared<const std::vector<std::uint64_t>>(stored.begin(), stored.end())};
   return known;
 }
 
@@ -46,7 +49,7 @@ NodeId PartitionOwners::owner(std::uint32_t partition, std::uint64_t offer, bool
   auto& owner = now.owners.try_emplace(offer, store::kPartitions).first->second[partition];
   if (owner) return *owner;
   if (!rendezvous_ && ctx_.identity.make_strategies)
-    rendezvous_ = std::move(ctx_.identity.make_strategies(HubConfig())->distribution);
+    rendezvous_ = std::move(ctx_.identity.make_strategies(HubConfig()).value().distribution);
   if (!rendezvous_) return {};
   if (!std::exchange(now.is_prepared, true)) rendezvous_->prepare(now.view);
   const auto key = "partition-" + std::to_string(partition);

@@ -28,6 +28,10 @@ class PartitionOwners {
   EntityKind kind_of(std::string_view id) const {
     return entity_type_in(id).empty() ? EntityKind::none : types().kind_of(id);
   }
+  /// The entity is durable, and no known node has both its type and a store.
+  bool lacks_store(std::string_view id) const {
+    return kind_of(id) == EntityKind::durable && known().stored.kind_of(id) != EntityKind::durable;
+  }
   /// Of an entity. None: no member can run it.
   NodeId owner_of(std::string_view id) const;
   /// One member that has this offer and reaches the store, the same under one view. None: there is none.
@@ -42,6 +46,7 @@ class PartitionOwners {
     HubView view{};
     TypeOffers offers{};
     EntityTypes declared{};
+    EntityTypes stored{};                                                  ///< declared by nodes with a store
     std::map<std::uint64_t, std::vector<std::optional<NodeId>>> owners{};  ///< by offer and partition
     store::Partitions polled{};
     bool is_prepared = false;

@@ -1,0 +1,148 @@
+// With default options, a planned move takes a worker's state along, and the two workers never overlap.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "processhub/testing.hpp"
+
+namespace testing_kit_cold_handover_test {
+
+namespace ph = processhub;
+using namespace std::chrono_literals;
+
+namespace {
+
+// clang-format off
+struct Append { using ph_answer = std::size_t; std::size_t bytes = 0; PROCESSHUB_FIELDS(bytes) };
+struct Hang   { using ph_answer = void; PROCESSHUB_FIELDS() };
+// clang-format on
+
+struct Notebook : ph::Worker {
+  static void handlers(ph::Handlers<Notebook>& h) { h.on<&Notebook::append>().on<&Notebook::hang>(); }
+  void on_start(ph::StartReason /*why*/) override { most = std::max(most, ++running); }
+  void on_stop(ph::StopReason /*why*/) override { --running; }
+  std::size_t append(const Append& m) { return text.append(m.bytes, 'x').size(); }
+  ph::Task<> hang(Hang /*unused*/) { co_await ctx().sleep(1h); }
+  std::string& state() { return text; }
+  std::string text{};
+  static inline int running = 0;
+  static inline int most = 0;
+};
+
+/// A version that cannot read the state of a Notebook.
+struct Numbers : ph::Worker {
+  std::vector<int>& state() { return numbers; }
+  std::vector<int> numbers{};
+};
+
+/// The child "n" has `bytes` of state, and runs on the only node "a".
+struct Desk : ph::testing::Cluster {
+  explicit Desk(const std::string& config = {}, std::size_t bytes = 5, std::uint64_t seed = 1)
+      : Cluster({.seed = seed,
+                 .types = ph::WorkerTypes{}.add<Notebook>("notebook"),
+                 .config = ph::HubConfig::from_text(config).value()}) {
+    Notebook::running = Notebook::most = 0;
+    add_node("a");
+    REQUIRE(settle());
+    REQUIRE(start("a", {{.id = "n", .type = "notebook"}}));
+    REQUIRE(call("a", "n", Append{bytes}));
+  }
+  /// The child belongs on this node.
+  void add_heavy_node(ph::WorkerTypes types = ph::WorkerTypes{}.add<Notebook>("notebook")) {
+    add_node(
+        "b", [](ph::HubConfig& config) { config.weight = 10'000; }, std::move(types));
+    run_for(20s);
+    REQUIRE(owner_of("n") == "b");
+  }
+  std::size_t size(const std::string& node) { return call(node, "n", Append{}).value(); }
+};
+
+}  // namespace
+
+TEST_CASE(
+    "cold handover: a join and a rolling restart keep every answered change, with one worker at a time") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    CAPTURE(seed);
+    Desk desk({}, 0, seed);
+    desk.add_node("caller", [](ph::HubConfig& config) { config.weight = 0; });
+    REQUIRE(desk.settle());
+    std::size_t answered = 0;
+    const auto append_for_a_while = [&] {
+      for (const auto until = desk.now() + 4s; desk.now() < until; desk.run_for(10ms))
+        REQUIRE(desk.call("caller", "n", Append{1}).value() == ++answered);
+    };
+    desk.add_node("b");
+    append_for_a_while();
+    for (const auto* node : {"a", "b"}) {
+      const auto left = desk.begin_leave(node);
+      append_for_a_while();
+      REQUIRE(left.ready());
+      desk.restart(node);
+      append_for_a_while();
+    }
+    CHECK(Notebook::most == 1);
+    CHECK(desk.settle());
+  }
+}
+
+TEST_CASE("cold handover: handover = false starts the child afresh") {
+  Desk desk("[migration]\nhandover = false\n");
+  desk.add_heavy_node();
+  CHECK(desk.size("b") == 0);
+}
+
+TEST_CASE("cold handover: a handler that does not end delays the move by 3 s, and the state moves") {
+  Desk desk;
+  desk.add_node("b", [](ph::HubConfig& config) { config.weight = 0; });
+  REQUIRE(desk.settle());
+  const auto hanging = desk.begin_call("b", "n", Hang{}, 1min);
+  desk.run_for(100ms);
+  const auto before = desk.now();
+  REQUIRE(desk.migrate("a", "n", "b"));
+  CHECK((desk.now() - before >= 3s && desk.now() - before < 4s));
+  CHECK(desk.size("b") == 5);
+  CHECK(desk.run_until([&] { return hanging.ready(); }, 1s));
+}
+
+TEST_CASE("cold handover: a state that is too large stays, until its node leaves") {
+  Desk desk("max_message_size = 64KiB", 100'000);
+  desk.add_heavy_node();
+  CHECK(desk.runs_on("n") == std::vector<std::string>{"a"});
+  CHECK(desk.size("b") == 100'000);
+  const auto before = desk.now();
+  REQUIRE(desk.leave("a"));
+  CHECK(desk.now() - before < 10s);
+  CHECK(desk.size("b") == 0);
+}
+
+TEST_CASE("cold handover: a state that the target cannot read stays, and moves after the target's rollback") {
+  Desk desk;
+  desk.add_heavy_node(ph::WorkerTypes{}.add<Numbers>("notebook"));
+  CHECK(desk.size("b") == 5);
+  desk.crash("b");
+  desk.restart("b", ph::WorkerTypes{}.add<Notebook>("notebook"));
+  desk.run_for(2min);
+  CHECK(desk.runs_on("n") == std::vector<std::string>{"b"});
+  CHECK(desk.size("b") == 5);
+}
+
+TEST_CASE(
+    "cold handover: the state survives the death of the target at any moment before it is registered there") {
+  for (auto delay = 0us; delay < 3ms; delay += 150us) {
+    CAPTURE(delay.count());
+    Desk desk;
+    desk.add_node("b", [](ph::HubConfig& config) { config.weight = 10'000; });
+    REQUIRE(desk.run_until([] { return Notebook::running == 0; }, 20s));
+    desk.run_for(delay);
+    const auto is_there = [](const ph::Instance& one) { return one.ref.node.name() == "b"; };
+    if (std::ranges::any_of(desk.lookup("b", "n").value().instances, is_there)) break;
+    desk.crash("b");
+    REQUIRE(desk.settle());
+    CHECK(desk.size("a") == 5);
+  }
+}
+
+}  // namespace testing_kit_cold_handover_test
