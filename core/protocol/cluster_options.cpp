@@ -78,7 +78,8 @@ std::string differences(std::string_view of_a, std::string_view of_b, Say say) {
 std::string cluster_wide_options(const HubConfig& config) {
   std::string out;
   for (const auto& [kind, member] : kKinds) {
-    const auto choice = in_own_words(config.*member);
+    auto choice = in_own_words(config.*member);
+    if (choice.name == "cold_swap") choice.options.erase("handover");  // each node offers it, or not
     out.append(kind).append("=").append(choice.name).append("\n");
     for (const auto& [key, value] : choice.options)
       out.append(kind).append(".").append(key).append("=").append(value).append("\n");

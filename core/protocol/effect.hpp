@@ -105,6 +105,7 @@ struct FreezeWorker {
   bool save = true;
   bool hold = false;       ///< meanwhile it takes answers to calls of its own, but no messages
   bool may_defer = false;  ///< it is frozen only if its may_move() is true
+  bool is_forced = false;  ///< it does not wait for what is open
 };
 /// Of these entities, the `count` that have been idle longest become dormant now.
 struct EvictIdle {

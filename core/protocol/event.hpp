@@ -73,13 +73,18 @@ enum class WorkerExit : std::uint8_t {
   crashed,       ///< a handler, timer or continuation threw
   finished,      ///< ended by itself, normally
   stop_self,     ///< asked for its own removal
+  erase_self,    ///< the same, with the stored state of its family
   stopped,       ///< StopWorker was carried out (also if it did not return in time: `why` says so)
   displaced,     ///< of a durable child: the store lets another one go on, or none
 };
 
-/// The worker has ended its child, too.
+constexpr bool is_own_end(WorkerExit exit) {
+  return exit == WorkerExit::finished || exit == WorkerExit::stop_self || exit == WorkerExit::erase_self;
+}
+
+/// The worker does not want its child to run again.
 constexpr bool ends_child(WorkerExit exit, Restart restart) {
-  return exit == WorkerExit::stop_self || (exit == WorkerExit::finished && restart != Restart::permanent);
+  return is_own_end(exit) && (exit != WorkerExit::finished || restart != Restart::permanent);
 }
 
 namespace event {

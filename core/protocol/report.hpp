@@ -135,9 +135,10 @@ struct FileChanges {
   static constexpr std::size_t kMostSections = 100;
 
   // Each child is listed by the one node that has to act.
-  SomeIds changed{};                         ///< they restart with the spec of the file
-  SomeIds removed{};                         ///< no file has them any more
-  SomeIds absent{};                          ///< only the file of an absent node may have them
+  SomeIds changed{};  ///< they restart with the spec of the file
+  SomeIds removed{};  ///< no file has them any more
+  SomeIds spared{};   ///< either of these, but they are durable and would lose their state
+  SomeIds absent{};   ///< only the file of an absent node may have them
   std::vector<DifferingSection> sections{};  ///< the first ones; by these a tool compares the nodes' files
 
   std::uint64_t count() const { return changed.count + removed.count; }

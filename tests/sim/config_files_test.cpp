@@ -65,7 +65,7 @@ struct Site {
     settle();
   }
   bool stop(const std::string& id) {
-    const auto& stop = cluster.stop(names[0], protocol::event::Select::ids, {id});
+    const auto& stop = cluster.stop(names[0], protocol::event::Select::ids, {id}, {}, is_durable(id));
     return lab.outcome(stop) == "ok" && stop.stopped;
   }
   /// The argument of the running child; -1: there is none.
@@ -97,9 +97,9 @@ class Program {
       const auto first = rng_.below(site_.hosts.size());
       for (std::size_t host = 0; host < site_.hosts.size(); ++host)
         restart((first + host) % site_.hosts.size());
-      if (site_.habits.follow_files) audit(false);
+      if (site_.habits.follow_files) audit();
       site_.apply();
-      audit(true);
+      audit();
     }
   }
 
@@ -122,7 +122,7 @@ class Program {
     stopped_[id] = site_.file[id];
     has_state_.erase(id);
   }
-  void audit(bool is_applied) {
+  void audit() {
     const auto& habits = site_.habits;
     INFO(habits.hosts, " hosts, one_seed ", habits.one_seed, ", new_names ", habits.new_names,
          ", follow_files ", habits.follow_files, ":", log_);
@@ -130,9 +130,8 @@ class Program {
     for (const auto& id : kIds) {
       CAPTURE(id);
       const auto section = site_.file.find(id);
-      if (section == site_.file.end() && is_applied) has_state_.erase(id);
       if (has_state_.contains(id)) CHECK(site_.lab.read(site_.names[0], id) == "kept");
-      if (section == site_.file.end() && is_durable(id) && !is_applied) continue;
+      if (section == site_.file.end() && is_durable(id)) continue;
       const bool runs = section != site_.file.end() && stopped_[id] != section->second;
       REQUIRE(site_.argument_of(id) == (runs ? section->second : -1));
       if (runs && is_durable(id) && has_state_.insert(id).second)
@@ -242,13 +241,13 @@ TEST_CASE("config files: a stop holds for a durable child that a lone seed has s
   CHECK(site.argument_of("durable") == -1);
 }
 
-TEST_CASE("config files: follow_files does not erase a durable child whose section is removed") {
+TEST_CASE("config files: neither follow_files nor an apply erases a durable child whose section is removed") {
   Site site({.follow_files = true}, {{"durable", 1}});
   site.file.clear();
   site.roll();
   CHECK(site.argument_of("durable") == 1);
   site.apply();
-  CHECK(site.argument_of("durable") == -1);
+  CHECK(site.argument_of("durable") == 1);
 }
 
 }  // namespace config_files_test

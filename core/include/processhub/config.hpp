@@ -96,10 +96,12 @@ struct HubConfig {
   std::uint32_t max_concurrent_moves = 2'000;  ///< moves under way to one target
   std::uint32_t spec_copies = 2;               ///< other nodes that confirm a start or stop (all, if fewer)
 
-  std::uint32_t max_restarts = 5;  ///< crashes of a child within max_seconds before it is `failed`
+  /// Crashes of a child within max_seconds before it is `failed` for good. None: it is `failed` after 5, and
+  /// a permanent child is tried again after each backoff.
+  std::optional<std::uint32_t> max_restarts{};
   ms max_seconds{10'000};          ///< window of max_restarts
   ms restart_backoff{20};          ///< wait before the second restart in the window; doubles
-  ms restart_backoff_max{2'000};   ///< its limit
+  ms restart_backoff_max{30'000};  ///< its limit
   ms shutdown_timeout{5'000};      ///< time for a worker's on_stop
 
   std::uint32_t pool_threads = 0;                ///< 0: one per core, at least 2
@@ -172,7 +174,9 @@ struct HubConfig {
   ms key_retention = std::chrono::hours(24);  ///< of idempotency keys, by the store's clock
 
   std::string gateway_min_tls = "1.2";  ///< the oldest version of TLS that the gateway accepts
-  std::string gateway_json = "plain";   ///< or "lossless", in which every value can be sent back unchanged
+  /// "plain", or "lossless", in which every value can be sent back unchanged. Empty: plain, but
+  /// gateway_origins needs a choice.
+  std::string gateway_json{};
   /// This node's copy of the ordinary children, which restart from it after all nodes were down; empty: none.
   std::string registry_file{};
   ms gateway_stream_age{0};  ///< an event stream ends at this age, and its reader reconnects; 0: never

@@ -108,7 +108,7 @@ void Quarantine::log(const CrashMark& mark) {
   const bool old = predates_this_node(mark);
   if (!old) ++ctx_.meters.native_crashes;
   auto text = old ? "is still quarantined: before this node started, it " + mark.text()
-                  : mark.text() + "; it is quarantined until it is restarted or stopped";
+                  : mark.text() + "; it is quarantined until it is restarted or removed";
   if (!mark.isolated_type.empty())
     text =
         mark.text() + "; children of type '" + mark.isolated_type + "' run in hosts until hubctl unisolate";
@@ -240,8 +240,7 @@ void Quarantine::apply(Child& child) {
     value.why = failure_of(*active);
     value.failed_at = {};
     registry_sync_.set_value(uid, value);
-    const auto* there = child.entry_of(active->node);
-    events_.on_quarantined(child, there != nullptr && there->state == InstanceState::running);
+    events_.on_quarantined(child);
   }
   // A replica, or the other end of a move.
   supervisor_.stop(uid, StopReason::crash, teardown_in_quarantine(*active));

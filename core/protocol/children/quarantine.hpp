@@ -22,8 +22,8 @@ namespace processhub::protocol {
 class QuarantineEvents {
  public:
   virtual ~QuarantineEvents() = default;
-  /// This node has marked the child as failed. `was_up`: it ran on the node that it crashed.
-  virtual void on_quarantined(const Child& child, bool was_up) = 0;
+  /// This node has marked the child as failed.
+  virtual void on_quarantined(const Child& child) = 0;
   /// A stop on this node has released the marks of this id, whose child the registry may not list.
   virtual void on_mark_stopped(const std::string& id) = 0;
   /// The child was stopped in quarantine, and must be removed.

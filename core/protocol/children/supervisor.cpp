@@ -133,6 +133,11 @@ void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardo
     ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
   if (child->state == LocalState::stopping && !ends) return;
   child->stop_reason = reason;
+  const auto retired = retired_.extract(uid);
+  if (retired && retired.mapped().is_down) {
+    child->state = LocalState::stopping;
+    return forget(*child, {});
+  }
   if (child->state == LocalState::backoff || child->state == LocalState::failed) {
     if (child->crashes) backoff_.erase({child->crashes->restart_at, child->uid});
     return forget(*child, {});
@@ -143,7 +148,7 @@ void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardo
   child->state = LocalState::stopping;
   child->demoting = false;
   if (listed) write_row(*child, reason == StopReason::move ? InstanceState::moving : InstanceState::stopping);
-  if (!ends) ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
+  if (!ends && !retired) ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
 }
 
 bool Supervisor::restart(const Uid& uid) {
@@ -255,6 +260,7 @@ void Supervisor::on(const event::WorkerUp& up) {
   auto& child = *known;
   child.state = LocalState::running;
   child.may_defer_moves = up.may_defer_moves;
+  retries_.on_up(child.uid, crash_window(child));
   write_row(child, InstanceState::running);
   const auto uid = child.uid;
   events_.on_running(child);
@@ -316,42 +322,74 @@ void Supervisor::end_demotion(LocalChild& child) {
   if (std::exchange(child.demoting, false)) child.role = Role::passive;
 }
 
-bool Supervisor::over_intensity(LocalChild& child) {
-  const auto& spec = *child.spec->spec.kind;
-  auto limit = spec.max_restarts.value_or(ctx_.config.max_restarts);
-  auto window = spec.max_seconds ? Duration(*spec.max_seconds) : Duration(ctx_.config.max_seconds);
+Duration Supervisor::crash_window(const LocalChild& child) const {
+  return child.spec->spec.kind->max_seconds.value_or(ctx_.config.max_seconds);
+}
+
+/// Returns how many crashes count now: those within the window, or with `keeps_earlier` also those before it.
+std::size_t Supervisor::count_crash(LocalChild& child, bool keeps_earlier) {
   if (!child.crashes) child.crashes = std::make_unique<LocalChild::Crashes>();
   auto& times = child.crashes->times;
   times.push_back(ctx_.now);
-  std::erase_if(times, [&](Time at) { return ctx_.now - at > window; });
-  return times.size() > limit;
+  if (!keeps_earlier) std::erase_if(times, [&](Time at) { return ctx_.now - at > crash_window(child); });
+  return times.size();
+}
+
+void Supervisor::fail(LocalChild& child, const std::string& note, const std::string& why) {
+  child.state = LocalState::failed;
+  write_row(child, InstanceState::failed);
+  ctx_.note(LogPart::children, LogLevel::error, note + " (" + why + ")", child.spec->spec.id);
+  events_.on_failed(child, why);
+}
+
+/// A child that is not here any more, because of a lost quorum for example, starts as after a manual restart.
+void Supervisor::try_again(const Uid& uid) {
+  const auto* known = registry_.find(uid);
+  if (known == nullptr || !known->spec || !known->value->failed || known->value->failed_at != ctx_.self())
+    return;
+  registry_sync_.set_value(uid, known->value->without_failure(ctx_.self()));
+  auto* child = find(uid);
+  if (child == nullptr || child->state != LocalState::failed || child->ended) return;
+  ++child->restarts;
+  ctx_.hook(hook::ChildRestarted{
+      child->spec->spec.id, {ctx_.self(), last_serial_ + 1}, "tried again after a failure"});
+  restart_now(*child);
+}
+
+void Supervisor::restart_now(LocalChild& child) {
+  write_row(child, InstanceState::restarting);
+  launch(child, StartReason::restart);
 }
 
 void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
   // A transaction can also fail without an exception, by awaiting after finish(). A worker that has not taken
   // the passive role yet has crashed as the active one.
-  if (!down.undone && (down.has_thrown || !down.in_retry))
-    events_.on_crashed(child, down.exit != WorkerExit::start_failed);
+  if (!down.undone && (down.has_thrown || !down.in_retry)) events_.on_crashed(child);
   end_demotion(child);
   if (down.undone) {
     ++child.restarts;
-    write_row(child, InstanceState::restarting);
-    return launch(child, StartReason::restart);
+    return restart_now(child);
   }
   if (!down.is_bystander) ++ctx_.stats.worker_crashes;
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
     child.state = LocalState::failed;  // no worker is left that the removal could wait for
-    return events_.on_finished(child);
+    return events_.on_finished(child, false);
   }
-  child.start_failed = down.exit == WorkerExit::start_failed;
-  if (!down.in_retry && !down.is_uncounted && over_intensity(child)) {
-    child.state = LocalState::failed;
-    child.crashes->restart_at = kNever;
-    write_row(child, InstanceState::failed);
-    ctx_.note(LogPart::children, LogLevel::error, "failed, crashed too often (" + down.why + ")", id);
-    return events_.on_failed(child, down.why);
+  const auto& kind = *child.spec->spec.kind;
+  const auto limit = kind.max_restarts ? kind.max_restarts : ctx_.config.max_restarts;
+  const bool is_retried = !limit && kind.restart == Restart::permanent && !down.state_refused;
+  const bool never_ran = down.exit == WorkerExit::start_failed;
+  // Slow failures to start would never fill the window, and the backoff would never grow.
+  if (!down.in_retry && !down.is_uncounted &&
+      (count_crash(child, !limit && never_ran) > limit.value_or(kDefaultMaxRestarts) ||
+       retries_.is_failing(child.uid))) {
+    child.is_tried_elsewhere = is_retried || (child.durable() && never_ran);
+    is_retried ? retries_.on_failed(child.uid) : retries_.forget(child.uid);
+    return fail(child,
+                is_retried ? "failed, and is tried again after a backoff" : "failed, crashed too often",
+                down.why);
   }
   if (!mutated(Mutation::restart_keeps_generation)) ++child.restarts;
   ctx_.note(LogPart::children, LogLevel::warn,
@@ -363,16 +401,10 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
 /// At once when it is the first time in its window, else after a pause that grows.
 void Supervisor::restart_in_place(LocalChild& child) {
   const auto ends = child.crashes ? child.crashes->times.size() : 0;
-  if (ends <= 1) {
-    write_row(child, InstanceState::restarting);
-    return launch(child, StartReason::restart);
-  }
-  auto shift = std::min<std::size_t>(ends - 2, 20);
-  auto wait =
-      std::min<Duration>(ctx_.config.restart_backoff * (1LL << shift), ctx_.config.restart_backoff_max);
+  if (ends <= 1) return restart_now(child);
   PH_CHECK(child.crashes && child.crashes->restart_at == kNever);
   child.state = LocalState::backoff;
-  child.crashes->restart_at = ctx_.now + wait;
+  child.crashes->restart_at = ctx_.now + backoff_after(ends, ctx_.config);
   backoff_[{child.crashes->restart_at, child.uid}] = &child;
   write_row(child, InstanceState::restarting);
 }
@@ -405,6 +437,7 @@ void Supervisor::on(event::WorkerDown& down) {
   auto* known = running_as(down.serial);
   if (known == nullptr) return;
   add_what_came_back(down);
+  if (retired_.contains(known->uid)) return on_retired_down(*known, down);
   if (!known->is_entity()) return on_child_down(*known, down);
   ended_activations_.use(known->uid, ctx_.now) = known->spec->spec.id;
   events_.on_activation_down(*known, down);
@@ -418,8 +451,8 @@ void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
   const bool threw = down.has_thrown && !down.undone && child.state == LocalState::stopping &&
                      child.stop_reason != StopReason::conflict && lives(child.uid);
   const bool is_fatal = threw && child.spec->spec.kind->restart == Restart::temporary;
-  if (threw && !is_fatal) events_.on_crashed(child, true);
-  const bool ended = is_fatal || down.exit == WorkerExit::finished || down.exit == WorkerExit::stop_self;
+  if (threw && !is_fatal) events_.on_crashed(child);
+  const bool ended = is_fatal || is_own_end(down.exit);
   const bool renewed = std::exchange(child.renewed, false);
   if (down.exit == WorkerExit::displaced) {
     events_.on_displaced(child, down);
@@ -446,15 +479,8 @@ void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
       break;
     case WorkerExit::finished:
     case WorkerExit::stop_self:
-      if (!for_good) {
-        end_demotion(child);
-        ++child.restarts;
-        over_intensity(child);  // it never fails by that, but does not spin either
-        restart_in_place(child);
-      } else {
-        child.state = LocalState::failed;  // nothing runs; the removal that follows forgets it
-        events_.on_finished(child);
-      }
+    case WorkerExit::erase_self:
+      on_own_end(child, down.exit);
       break;
     case WorkerExit::crashed:
     case WorkerExit::stopped:
@@ -466,6 +492,24 @@ void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
   if (!down.leftovers.empty()) events_.on_undelivered(std::move(down.leftovers), id);
 }
 
+void Supervisor::on_own_end(LocalChild& child, WorkerExit exit) {
+  if (!ends_child(exit, child.spec->spec.kind->restart)) {
+    end_demotion(child);
+    ++child.restarts;
+    count_crash(child, false);  // it never fails by that, but does not spin either
+    return restart_in_place(child);
+  }
+  if (child.durable() && exit != WorkerExit::erase_self) {
+    child.is_tried_elsewhere = false;
+    return fail(child, "failed",
+                std::string("it is durable, so ") +
+                    (exit == WorkerExit::finished ? "finish()" : "stop_self()") +
+                    " keeps its stored state; call erase_self() to end it for good");
+  }
+  child.state = LocalState::failed;  // nothing runs; the removal that follows forgets it
+  events_.on_finished(child, exit == WorkerExit::erase_self);
+}
+
 void Supervisor::tick() {
   ended_activations_.expire(ctx_.now);
   while (!backoff_.empty() && backoff_.begin()->first.first <= ctx_.now) {
@@ -475,13 +519,14 @@ void Supervisor::tick() {
     backoff_.erase(backoff_.begin());
     launch(*child, StartReason::restart);
   }
+  while (const auto uid = retries_.take_due()) try_again(*uid);
   while (!rests_.empty() && rests_.begin()->first <= ctx_.now)
     go_on_resting(rests_.extract(rests_.begin()).mapped());
 }
 
 Time Supervisor::next_deadline() const {
-  return std::min(backoff_.empty() ? kNever : backoff_.begin()->first.first,
-                  rests_.empty() ? kNever : rests_.begin()->first);
+  return std::min({backoff_.empty() ? kNever : backoff_.begin()->first.first,
+                   rests_.empty() ? kNever : rests_.begin()->first, retries_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

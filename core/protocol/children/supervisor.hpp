@@ -11,6 +11,7 @@
 
 #include "core/base/containers.hpp"
 #include "core/base/recent_map.hpp"
+#include "core/protocol/children/failure_retries.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"
@@ -44,16 +45,16 @@ struct LocalChild {
   Role role = Role::active;
   LocalState state = LocalState::starting;
   StopReason stop_reason = StopReason::user;
-  bool unseen = false;           ///< a first start: no row until it runs
-  bool only_prepared = false;    ///< nobody else knows of it
-  bool renewed = false;          ///< it stops to start again
-  bool demoting = false;         ///< its worker was told, and has not taken the role yet
-  bool ended = false;            ///< by itself, and for good: what belongs to it ends first
-  bool resting = false;          ///< for a move: it stops as soon as it has nothing open
-  bool start_failed = false;     ///< its last worker did not come up
-  bool may_defer_moves = false;  ///< its worker is asked before a planned move
-  bool consented = false;        ///< to the move that begins; the worker is asked again when it freezes
-  bool hosted = false;           ///< its present worker is
+  bool unseen = false;              ///< a first start: no row until it runs
+  bool only_prepared = false;       ///< nobody else knows of it
+  bool renewed = false;             ///< it stops to start again
+  bool demoting = false;            ///< its worker was told, and has not taken the role yet
+  bool ended = false;               ///< by itself, and for good: what belongs to it ends first
+  bool resting = false;             ///< for a move: it stops as soon as it has nothing open
+  bool is_tried_elsewhere = false;  ///< it has failed, and another owner would start it again
+  bool may_defer_moves = false;     ///< its worker is asked before a planned move
+  bool consented = false;           ///< to the move that begins; the worker is asked again when it freezes
+  bool hosted = false;              ///< its present worker is
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not
@@ -69,6 +70,13 @@ struct LocalChild {
   }
 };
 
+/// What a worker does about new messages and its open handlers while it waits to be frozen.
+enum class Urgency : std::uint8_t {
+  serves,  ///< it takes all messages
+  holds,   ///< it takes only answers and callbacks
+  forced,  ///< it freezes after its present turn, whatever is open
+};
+
 class SupervisorEvents {
  public:
   virtual ~SupervisorEvents() = default;
@@ -78,15 +86,17 @@ class SupervisorEvents {
   virtual void on_start_failed(const LocalChild& child, const std::string& why) = 0;
   /// Over its intensity: the spec value is to say so.
   virtual void on_failed(const LocalChild& child, const std::string& why) = 0;
-  /// Its worker threw, whatever follows. `was_up`: not in its start.
-  virtual void on_crashed(const LocalChild& child, bool was_up) = 0;
-  /// Normal end of a transient or temporary child, stop_self, or a temporary child's crash: remove the uid.
-  virtual void on_finished(const LocalChild& child) = 0;
+  /// Its worker threw, whatever follows.
+  virtual void on_crashed(const LocalChild& child) = 0;
+  /// The child has ended by itself, or is temporary and has crashed: remove the uid. `erases`: by erase_self.
+  virtual void on_finished(const LocalChild& child, bool erases) = 0;
   /// Messages a crashed worker had not begun: they wait for its restart.
   virtual void on_undelivered(std::vector<PostedMessage> messages, const std::string& id) = 0;
   /// The store does not let it go on; what it had not handled is still with `down`.
   virtual void on_displaced(const LocalChild& child, const event::WorkerDown& down) = 0;
   virtual void on_frozen(const LocalChild& child, event::WorkerFrozen& frozen) = 0;
+  /// The worker of a frozen child has ended, as retire() has asked.
+  virtual void on_retired(const LocalChild& child) = 0;
   /// A frozen one goes on here.
   virtual void on_thawed(const LocalChild& child) = 0;
   /// It has not come to rest for stop_at_rest(), and goes on.
@@ -153,9 +163,14 @@ class Supervisor {
   void demote(LocalChild& child);
 
   // -- a move with the state (handover.hpp)
-  void freeze(const LocalChild& child, bool save, bool hold) {
-    ctx_.emit(effect::FreezeWorker{child.serial, save, hold, child.consented});
+  void freeze(const LocalChild& child, bool save, Urgency urgency) {
+    ctx_.emit(effect::FreezeWorker{child.serial, save, urgency != Urgency::serves, child.consented,
+                                   urgency == Urgency::forced});
   }
+  /// The worker of a frozen child ends, and the child stays frozen. If it is thawed, a new worker gets
+  /// `state`.
+  void retire(const LocalChild& child, std::shared_ptr<const Bytes> state);
+  bool is_exiting() const { return exits_at_ != kNever; }
   void cancel_freeze(const LocalChild& child) { ctx_.emit(effect::CancelFreeze{child.serial}); }
   /// A frozen one goes on, under a higher epoch if one is given.
   void thaw(LocalChild& child, std::uint64_t epoch);
@@ -222,7 +237,14 @@ class Supervisor {
   void forget(LocalChild& child, std::vector<PostedMessage> leftovers);
   void on_child_down(LocalChild& child, event::WorkerDown& down);
   void on_crash(LocalChild& child, const event::WorkerDown& down);
-  bool over_intensity(LocalChild& child);
+  void on_own_end(LocalChild& child, WorkerExit exit);
+  void on_retired_down(LocalChild& child, event::WorkerDown& down);
+  void revive(LocalChild& child);
+  void fail(LocalChild& child, const std::string& note, const std::string& why);
+  void try_again(const Uid& uid);
+  Duration crash_window(const LocalChild& child) const;
+  std::size_t count_crash(LocalChild& child, bool keeps_earlier);
+  void restart_now(LocalChild& child);
   void restart_in_place(LocalChild& child);
 
   Context& ctx_;
@@ -251,6 +273,12 @@ class Supervisor {
     bool keep_state = false;
   };
   std::map<Uid, Inheritance> successors_{};
+  struct Retired {
+    std::shared_ptr<const Bytes> state{};
+    bool is_down = false;
+  };
+  std::map<Uid, Retired> retired_{};
+  FailureRetries retries_{ctx_};
   std::map<std::string, effect::Teardown> isolated_{};  ///< by type
 };
 

@@ -22,17 +22,17 @@ void ChildWiring::on_peer_complete(NodeId peer) {
   if (hub_.placement.settled()) hub_.placement.recheck();
 }
 
-void ChildWiring::on_quarantined(const Child& child, bool was_up) {
+void ChildWiring::on_quarantined(const Child& child) {
   const std::string id = child.spec->spec.id;
   hub_.ctx.hook(hook::ChildFailed{id, child.value->why});
-  hub_.families.on_crashed(id, was_up);
+  hub_.families.on_crashed(id);
 }
 
 void ChildWiring::on_stopped_in_quarantine(Child& child) {
   const std::string id = child.spec->spec.id;
   if (hub_.registry.all_of(id).size() == 1) {  // else the section and the family belong to another child
     hub_.statics.on_stopped(id);
-    hub_.requests.recent_stops().add(id, hub_.ctx.now);
+    hub_.requests.recently(Ending::stop).add(id, hub_.ctx.now);
   }
   hub_.registry_sync.remove_spec(child.uid, Removal::stopped);
 }
@@ -118,14 +118,21 @@ void ChildWiring::on_start_failed(const LocalChild& child, const std::string& wh
   } else {
     hub_.links.send(origin, Lane::control, StartFailed{child.uid, why});
   }
-  // Nobody waits for it any more (its request ended, or it is a static child): it shows as failed.
-  auto* known = hub_.registry.find(child.uid);
-  if (known != nullptr && known->spec && !(origin != hub_.ctx.self() && hub_.membership.is_up(origin)))
-    on_failed(child, why);
+  if (origin == hub_.ctx.self() || !hub_.membership.is_up(origin)) on_start_unawaited(child.uid, why);
+}
+
+/// Its request has ended, or it comes from a config file, so its restart policy applies from now on. The node
+/// that has failed waits for a decision, and tries again when it sees a new version.
+void ChildWiring::on_start_unawaited(const Uid& uid, const std::string& why) {
+  const auto* known = hub_.registry.find(uid);
+  if (known == nullptr || !known->spec) return;
+  if (known->spec->spec.kind->restart == Restart::temporary)
+    return mark_failed(uid, known->spec->spec.id, why, false);
+  hub_.registry_sync.set_value(uid, known->value->next(hub_.ctx.self()));
 }
 
 void ChildWiring::on_failed(const LocalChild& child, const std::string& why) {
-  mark_failed(child.uid, child.spec->spec.id, why, child.durable() && child.start_failed);
+  mark_failed(child.uid, child.spec->spec.id, why, child.is_tried_elsewhere);
 }
 
 void ChildWiring::on_restless(const LocalChild& child, const std::string& why) {
@@ -133,7 +140,8 @@ void ChildWiring::on_restless(const LocalChild& child, const std::string& why) {
   if (auto* known = hub_.registry.find(child.uid)) hub_.placement.enqueue(*known);
 }
 
-void ChildWiring::mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool in_start) {
+void ChildWiring::mark_failed(const Uid& uid, const std::string& id, const std::string& why,
+                              bool is_tried_elsewhere) {
   hub_.ctx.hook(hook::ChildFailed{id, why});
   hub_.restarts.end(uid, start_failure(why));
   auto* known = hub_.registry.find(uid);
@@ -141,19 +149,17 @@ void ChildWiring::mark_failed(const Uid& uid, const std::string& id, const std::
   auto value = known->value->next(hub_.ctx.self());
   value.failed = true;
   value.why = why;
-  value.failed_at = in_start ? hub_.ctx.self() : NodeId();
+  value.failed_at = is_tried_elsewhere ? hub_.ctx.self() : NodeId();
   hub_.registry_sync.set_value(uid, value);
 }
 
-void ChildWiring::on_finished(const LocalChild& child) {
+void ChildWiring::on_finished(const LocalChild& child, bool erases) {
   auto* known = hub_.registry.find(child.uid);
   if (known == nullptr || !known->spec) return;
-  const std::string id = known->spec->spec.id;
-  hub_.requests.recent_stops().add(id, hub_.ctx.now);
-  hub_.requests.recent_stops().add_child(child.uid, hub_.ctx.now);
-  if (!hub_.requests.has_family(id)) return remove_child(*known, Removal::finished);
+  PH_CHECK(erases || !child.durable());
+  if (!hub_.requests.end_family(*known, erases ? Ending::erase : Ending::stop))
+    return remove_child(*known, Removal::finished);
   hub_.supervisor.await_removal(*hub_.supervisor.find(child.uid));
-  hub_.requests.end_family(id);
 }
 
 /// A stop or a failed start may have waited for that.

@@ -13,9 +13,12 @@ class ChildWiring final : public ChildEvents {
  public:
   explicit ChildWiring(Parts& hub) : hub_(hub) {}
 
-  void mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool in_start = false);
+  /// The first start of the child has failed, and no request waits for it.
+  void on_start_unawaited(const Uid& uid, const std::string& why);
   void pass_on_place(const Child& child);
 
+ private:
+  // The parts call these through their own interfaces.
   // -- Registry::Listener
   void on_child_changed(Child& child) override;
   void on_child_going(const Child& child) override {
@@ -46,10 +49,10 @@ class ChildWiring final : public ChildEvents {
   void on_stopped(const LocalChild& child, std::vector<PostedMessage> leftovers) override;
   void on_start_failed(const LocalChild& child, const std::string& why) override;
   void on_failed(const LocalChild& child, const std::string& why) override;
-  void on_crashed(const LocalChild& child, bool was_up) override {
-    if (child.role != Role::passive) hub_.families.on_crashed(child.spec->spec.id, was_up);
+  void on_crashed(const LocalChild& child) override {
+    if (child.role != Role::passive) hub_.families.on_crashed(child.spec->spec.id);
   }
-  void on_finished(const LocalChild& child) override;
+  void on_finished(const LocalChild& child, bool erases) override;
   void on_undelivered(std::vector<PostedMessage> messages, const std::string& id) override;
   void on_displaced(const LocalChild& child, const event::WorkerDown& down) override {
     hub_.durables.on_displaced(child, down);
@@ -57,6 +60,7 @@ class ChildWiring final : public ChildEvents {
   void on_frozen(const LocalChild& child, event::WorkerFrozen& frozen) override {
     hub_.handover.on_frozen(child, frozen);
   }
+  void on_retired(const LocalChild& child) override { hub_.handover.on_retired(child); }
   void on_thawed(const LocalChild& child) override { hub_.topics.workers().on_worker_up(child.serial); }
   void on_restless(const LocalChild& child, const std::string& why) override;
   void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) override {
@@ -74,7 +78,7 @@ class ChildWiring final : public ChildEvents {
   Uid new_uid() override { return hub_.requests.new_uid(); }
   void on_entity_ready(const std::string& id) override { hub_.calls.look_again(id); }
   // -- QuarantineEvents
-  void on_quarantined(const Child& child, bool was_up) override;
+  void on_quarantined(const Child& child) override;
   void on_mark_stopped(const std::string& id) override { hub_.statics.on_stopped(id); }
   void on_stopped_in_quarantine(Child& child) override;
   // -- HandoverEvents
@@ -92,12 +96,12 @@ class ChildWiring final : public ChildEvents {
   void on_redistribution_begin() override { hub_.own.redistribution.begin(); }
   void on_redistribution_end() override;
   void remove_child(Child& child, Removal cause) override;
-  bool on_becoming_active(const Child& child, Loss loss) override {
-    if (loss == Loss::none) return true;
+  bool on_becoming_active(const Child& child, bool has_crashed) override {
+    if (!has_crashed) return true;
     const auto uid = child.uid;
     const bool is_restored = child.durable() || hub_.registry.restored_seen().contains(child.uid);
     const bool follows_full_stop = is_restored && child.entries().empty();
-    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, loss == Loss::certain, true);
+    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id);
     const auto* still = hub_.registry.find(uid);
     return still != nullptr && still->spec;
   }
@@ -112,7 +116,9 @@ class ChildWiring final : public ChildEvents {
   bool stops_dependents_of(const std::string& parent) const override {
     return hub_.requests.stops_dependents_of(parent);
   }
-  void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
+  void on_failure_unheard(const LocalChild& child) override {
+    on_start_unawaited(child.uid, *child.unstarted);
+  }
   // -- DurableEvents
   void on_erase_answered(const Uid& uid) override;
   void on_edit_stored(const Uid& uid) override { hub_.requests.on_edit_stored(uid); }
@@ -139,7 +145,8 @@ class ChildWiring final : public ChildEvents {
     hub_.store_poll.on_counted(totals, hub_.durables.feed().format());
   }
 
- private:
+  void mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool is_tried_elsewhere);
+
   Parts& hub_;
 };
 

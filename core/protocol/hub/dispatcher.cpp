@@ -153,8 +153,7 @@ void Dispatcher::on(NodeId from, StartFailed& m) {
   if (is_awaited && !hub_.durables.feed().has_store()) hub_.links.send(from, Lane::control, m);
   if (is_awaited || child->value->failed) return;
   const auto goes_on = [](const Entry& e) { return e.listed() && e.state != InstanceState::failed; };
-  if (std::ranges::none_of(child->entries(), goes_on))
-    children_.mark_failed(m.uid, child->spec->spec.id, m.why);
+  if (std::ranges::none_of(child->entries(), goes_on)) children_.on_start_unawaited(m.uid, m.why);
 }
 
 void Dispatcher::take_publication(std::string_view in, NodeId by) {

@@ -23,7 +23,7 @@ Result<void> Maintenance::operate(event::OperatorAction what) {
     case event::OperatorAction::drain:
       return drain();
     case event::OperatorAction::apply_files:
-      statics_.apply(true);
+      statics_.apply();
       return {};
     case event::OperatorAction::undrain:
       break;

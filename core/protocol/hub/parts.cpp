@@ -32,11 +32,20 @@ bool restart_here(Parts& hub, const std::string& id, Token token) {
   return true;
 }
 
+/// Only the strategy knows whether this node hands states over.
+Identity with_handover_offer(Identity identity, const StrategySet& strategies) {
+  if (identity.types && strategies.migration->plan().hand_over_state) {
+    const auto offer = hash64(kHandoverOffer);
+    identity.types->insert(std::ranges::upper_bound(*identity.types, offer), offer);
+  }
+  return identity;
+}
+
 }  // namespace
 
 Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents& cluster,
              ChildEvents& children)
-    : ctx(std::move(identity), std::move(config)),
+    : ctx(with_handover_offer(std::move(identity), set), std::move(config)),
       strategies(std::move(set)),
       registry(children, ctx.self(), shared_standings(ctx.identity.pools)),
       links(ctx, cluster, cluster_wide_options(ctx.config)),

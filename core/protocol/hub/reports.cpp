@@ -167,6 +167,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.topics.gaps().list(out->concerns);
   out->entities = report_entities(hub);
   hub.statics.list(out->concerns);
+  hub.families.list(out->concerns);
   if (!child.empty()) out->child = report_child(hub, child);
   return out;
 }

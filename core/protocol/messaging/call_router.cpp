@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/api/entity_declarations.hpp"
+#include "core/api/error_text.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
@@ -134,9 +135,9 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
     return true;
   }
   if (child->value->failed) {
-    // Callers retry `stopped` until their deadline; a quarantine lasts until an operator acts.
+    // `CallOptions::retry` repeats a call after `stopped`; a quarantine lasts until an operator acts.
     const auto code = child->value->quarantined() ? ErrorCode::start_failed : ErrorCode::stopped;
-    ends_.fail(request, code, "child '" + request.id + "' failed: " + child->value->why);
+    ends_.fail(request, child_failure(code, request.id, child->value->why));
     return true;
   }
   const auto to = route_to_child(*child, request.hops);

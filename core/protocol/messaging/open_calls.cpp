@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include "core/api/error_text.hpp"
 #include "core/api/overload.hpp"
 #include "core/api/publishing.hpp"
 #include "core/api/views.hpp"
@@ -123,9 +124,10 @@ bool OpenCalls::may_be_durable(const std::string& id) const {
 /// A call that failed is sent again, if it may be and there is time.
 bool OpenCalls::goes_on(CallToken token, OpenCall& call, const Error& error) {
   auto& retry = call.again->retry;
-  // Overload and the limits on entities refuse at once, unless the caller has asked for retries.
+  // Overload, the limits on entities and a failed child refuse at once, unless the caller has asked for
+  // retries.
   const auto& number = call.again->request.number;
-  if (was_shed(error) && number && !number->idempotent) return false;
+  if ((was_shed(error) || is_child_failure(error)) && number && !number->idempotent) return false;
   const auto is_repeated =
       error.code == ErrorCode::overloaded ? &OpenCalls::is_durable_child : &OpenCalls::is_durable;
   if (!call.again->surely && !(this->*is_repeated)(call.id)) return false;

@@ -67,7 +67,7 @@ StartReason Instances::start_reason() const {
   const bool replaces_lost_replica =
       other_lister() != nullptr &&
       std::ranges::any_of(child_.entries(), [&](const Entry& e) { return ended_with_node(e); });
-  return replaces_lost_replica || loss() != Loss::none ? StartReason::takeover : StartReason::move;
+  return replaces_lost_replica || may_have_crashed() ? StartReason::takeover : StartReason::move;
 }
 
 /// A node can leave before it hears of a child that was assigned to it.
@@ -76,15 +76,14 @@ bool Instances::first_nodes_left() const {
   return !first.empty() && std::ranges::all_of(first, [&](NodeId f) { return membership_.said_leave(f); });
 }
 
-Loss Instances::loss() const {
+bool Instances::may_have_crashed() const {
   const auto is_active = [](const Entry& e) { return e.listed() && e.role != Role::passive; };
   if (std::ranges::any_of(child_.entries(),
                           [&](const Entry& e) { return is_active(e) && membership_.is_up(e.node); }))
-    return Loss::none;
+    return false;
   const auto* last = child_.latest([](const Entry& e) { return e.role != Role::passive; });
-  if (last == nullptr) return child_.entries().empty() && !first_nodes_left() ? Loss::possible : Loss::none;
-  if (!last->listed() || !is_lost(last->node)) return Loss::none;
-  return last->runs() || last->state == InstanceState::restarting ? Loss::certain : Loss::possible;
+  if (last == nullptr) return child_.entries().empty() && !first_nodes_left();
+  return last->listed() && is_lost(last->node);
 }
 
 /// A node may have taken the child over and died before its row spread. The few nodes that it has asked need

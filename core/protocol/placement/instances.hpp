@@ -6,13 +6,6 @@
 
 namespace processhub::protocol {
 
-/// Whether a child's last active instance has ended with its node.
-enum class Loss : std::uint8_t {
-  none,      ///< it runs, or its node has released it
-  possible,  ///< no row shows how it ended, or it was being stopped or moved
-  certain,   ///< it ran on a node that is lost
-};
-
 class Instances {
  public:
   Instances(const Child& child, NodeId self, const Membership& membership)
@@ -36,7 +29,8 @@ class Instances {
   bool ended_with_node(const Entry& entry) const;
   /// Why it starts on this node, if this node has not asked another one for it.
   StartReason start_reason() const;
-  Loss loss() const;
+  /// Its last active instance has ended with its node, or no row shows how it has ended.
+  bool may_have_crashed() const;
   /// Its last node is lost, so no single node is sure to know its highest epoch.
   bool lacks_witness() const;
   /// It ran here and went on to another node than `asker`, which runs it. (Others may only be late to hear

@@ -34,10 +34,9 @@ RunningFacts PlacementFacts::running(const Child& child, const LocalChild& local
 }
 
 bool PlacementFacts::lacks_host(const LocalChild& local) const {
-  const bool may_have_state =
-      local.reason == RunReason::move && handover_.hot() && !local.durable() && !local.is_entity();
-  return local.state == LocalState::starting && !may_have_state &&
-         owners_.has_withdrawn(ctx_.self(), *local.spec->spec.kind);
+  if (local.state != LocalState::starting || !owners_.has_withdrawn(ctx_.self(), *local.spec->spec.kind))
+    return false;
+  return local.reason != RunReason::move || local.is_entity() || !hands_over(*registry_.find(local.uid));
 }
 
 ReplicaFacts PlacementFacts::replica(const Child& child, const LocalChild& local) const {
@@ -114,10 +113,10 @@ MissingFacts PlacementFacts::missing(const Child& child) const {
   f.lost = other == nullptr && rows.temporary_lost();
   f.gone_for_good = f.lost && is_gone_for_good(child);
   // A newcomer lacks the table of a node that has left during its join. For a parent, an outdated row would
-  // erase children.
+  // end children.
   f.may_lack_rows = membership_.up_count() > 1 &&
                     (child.entries().empty() ||
-                     (registry_.parents().contains(child.spec->spec.id) && rows.loss() != Loss::none));
+                     (registry_.parents().contains(child.spec->spec.id) && rows.may_have_crashed()));
   f.heard_all = !(f.gone_for_good || f.may_lack_rows) || heard_last_words(child);
   f.checked = is_checked(child) || handover_.has_begun(child.uid);
   return f;
@@ -268,8 +267,8 @@ std::string PlacementFacts::why_waiting(const Child& child) const {
   if (auto deferred = deferrals_.describe(child.uid); !deferred.empty()) return deferred;
   if (const auto* local = supervisor_.find(child.uid)) return handover_.why_stuck(*local, belongs_here);
   if (!belongs_here) return {};
-  if (child.value->quarantined()) return "it is quarantined until it is restarted or stopped";
-  if (child.value->failed) return "it has failed, and does not run until it is restarted";
+  if (child.value->quarantined()) return "it is quarantined until it is restarted or removed";
+  if (child.value->failed) return "it has failed, and waits for its next attempt or a restart";
   if (!active_ && quorum_.lost()) return "this node runs no workers: it has no quorum";
   if (!active_) return "this node runs no workers until the other nodes report which children they took over";
   if (!membership_.joined()) return "this node has not joined yet";

@@ -34,7 +34,7 @@ class PlacementEvents {
   virtual void remove_child(Child& child, Removal cause) = 0;  ///< for good, on all nodes
   /// This node runs its next active instance, or removes it instead. False: the loss has ended its family,
   /// and the child with it.
-  virtual bool on_becoming_active(const Child& child, Loss loss) = 0;
+  virtual bool on_becoming_active(const Child& child, bool has_crashed) = 0;
   /// Of two durable ones of one id the store has one, or will have.
   virtual void on_durable_rivals(const Child& winner, const Child& loser) = 0;
   /// Of a durable child: it runs on a node that lives, and that this one cannot see.
@@ -93,7 +93,7 @@ class PlacementFacts {
   ForeignFacts foreign(const Child& child) const;
   ReservedFacts reserved(const Child& child, std::uint64_t epoch) const;
   /// The state of a durable child is in the store, so it is never handed over.
-  bool hands_over(const Child& child) const { return handover_.hot() && !child.durable(); }
+  bool hands_over(const Child& child) const { return handover_.carries(child); }
   /// It cannot start here because this node has withdrawn its type, and it has no state that a stop would
   /// lose.
   bool lacks_host(const LocalChild& local) const;

@@ -23,8 +23,6 @@ struct SectionPass {
 /// One `apply`: it chooses children, marks their values, and stops them.
 struct Applying {
   std::optional<SectionPass> pass = SectionPass{};  ///< none: all are chosen
-  bool by_hand = false;
-  bool is_asked_by_hand = false;  ///< while follow_files applies
   std::vector<std::string> chosen{};
   std::deque<std::string> ending{};  ///< the chosen, and their descendants
   TextSet met{};                     ///< of `ending`

@@ -118,6 +118,9 @@ void StaticChildren::on_stopped(std::string_view id) {
 void StaticChildren::on_removed(const SpecRecord& child) {
   const auto& id = child.spec.id;
   const auto* value = value_of(id);
+  // An operator has erased the child that was in the way of an edited section.
+  if (const auto* section = sections_.find(id); section != nullptr && loses_state(child, *section))
+    return set(id, kApplied, false);
   if (child.is_static &&
       (value == nullptr || value->spec_hash != kApplied)) {  // an apply can remove several rivals
     if (value == nullptr || !is_revived(child, *value)) set(id, spec_hash(child.spec), true);
@@ -251,18 +254,24 @@ void StaticChildren::list(std::vector<Concern>& out) const {
   if (!text.empty())
     out.push_back({"files_changed", false, std::move(text),
                    "run hubctl apply to make the cluster match the config files"});
+  if (told_.spared.count > 0)
+    out.push_back({"files_changed", false,
+                   "the config files would discard the stored state of " + named(told_.spared) +
+                       ", whose section was removed, has another type, or is not durable any more",
+                   "restore the section, or delete that state with hubctl erase"});
   if (told_.absent.count > 0 && ctx_.now - absent_since_ >= std::chrono::minutes(1))
     out.push_back({"section_absent", false,
                    "only the config file of an absent node has " + named(told_.absent),
-                   "start that node again; if the section was removed, stop the child with hubctl stop"});
+                   "start that node again; if the section was removed, use hubctl stop, or hubctl erase for "
+                   "a durable child"});
 }
 
 void StaticChildren::tell_changes(FileChanges found) {
   if (told_.absent.count == 0) absent_since_ = ctx_.now;
-  const auto before = std::exchange(told_, std::move(found)).count();
-  if (told_.count() == 0) return;
-  if (ctx_.config.follow_files) return apply(false);
-  if (told_.count() == before) return;
+  const auto before = std::exchange(told_, std::move(found));
+  if (ctx_.config.follow_files && told_.count() > 0) apply();
+  const bool has_more_to_apply = !ctx_.config.follow_files && told_.count() != before.count();
+  if (!has_more_to_apply && told_.spared.count == before.spared.count) return;
   std::vector<Concern> concerns;
   list(concerns);
   for (const auto& one : concerns) ctx_.log(LogPart::children, LogLevel::warn, one.text + ": " + one.advice);
@@ -289,29 +298,16 @@ bool StaticChildren::renew(std::size_t index) {
   return true;
 }
 
-void StaticChildren::apply(bool by_hand) {
-  if (applying_) return static_cast<void>(applying_->is_asked_by_hand |= by_hand && !applying_->by_hand);
+void StaticChildren::apply() {
+  if (applying_) return;
   applying_ = Applying{};
-  applying_->by_hand = by_hand;
   applying_->chosen.reserve(sections_.size() + values_.size());  // to move a million would stall
   go_on_applying(kSlice);
 }
 
-void StaticChildren::end_applying() {
-  if (std::exchange(applying_, std::nullopt)->is_asked_by_hand) apply(true);
-}
-
-/// Only an operator may erase state.
-void StaticChildren::choose(const std::string& id, bool is_removed) {
+void StaticChildren::choose(const std::string& id) {
   const auto& child = *registry_.winner(id);
-  if (requests_.is_stopping(child)) return;
-  if (applying_->by_hand || !child.durable()) return applying_->end(applying_->chosen.emplace_back(id));
-  ctx_.note(LogPart::children, LogLevel::warn,
-            is_removed ? "keeps running: no config file has it any more, but a stop would discard its state; "
-                         "run hubctl apply to stop it anyway"
-                       : "is not updated: the changed spec in its config file would discard its state; run "
-                         "hubctl apply to update it anyway",
-            id);
+  if (!requests_.is_stopping(child) && !child.durable()) applying_->end(applying_->chosen.emplace_back(id));
 }
 
 bool StaticChildren::go_on_applying(std::size_t count) {
@@ -319,19 +315,19 @@ bool StaticChildren::go_on_applying(std::size_t count) {
   auto& applying = *applying_;
   if (applying.stop != 0) {  // it goes by id, and would end a child that has started again
     if (!requests_.has_begun(applying.stop)) return false;
-    return end_applying(), true;
+    return applying_.reset(), true;
   }
   const auto choose_if_changed = [&](std::size_t index) {
     const auto& id = sections_[index].id;
-    if (runs_otherwise(index) && ours_to_start(id) && !renew(index)) choose(id, false);
+    if (runs_otherwise(index) && ours_to_start(id) && !renew(index)) choose(id);
   };
   const auto choose_if_removed = [&](const StaticValue& value, const FormerDeclarers& former) {
-    if (section_behind(value, former) == Section::removed && lists_removed(value)) choose(value.id, true);
+    if (section_behind(value, former) == Section::removed && lists_removed(value)) choose(value.id);
   };
   if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose_if_removed)) return true;
   applying.pass.reset();
   if (!forget_values(applying, count)) return true;
-  if (applying.chosen.empty()) return end_applying(), applying_.has_value();
+  if (applying.chosen.empty()) return applying_.reset(), false;
   ctx_.log(LogPart::children, LogLevel::info,
            children_text(applying.chosen.size()) + " are restarted or stopped to match the config files");
   applying.stop = requests_.end_all(std::move(applying.chosen));
@@ -406,9 +402,11 @@ void StaticChildren::check_section(std::size_t index) {
     if (!unapplied_.empty() && registry_.winner(id) != nullptr) unapplied_.erase(hash64(id));
     return;
   }
-  unapplied_.insert(hash64(id));
+  // After an erase, such a section starts its own child.
+  const bool is_spared = loses_state(*registry_.winner(id)->spec, sections_[index]);
+  if (!is_spared) unapplied_.insert(hash64(id));
   auto& found = look_->found;
-  if (is_ours) found.changed.add(id);
+  if (is_ours) (is_spared ? found.spared : found.changed).add(id);
   if (found.sections.size() == FileChanges::kMostSections) return;
   const auto others = std::ranges::count_if(membership_.members(), [&](const auto& one) {
     return is_up(one.second) && one.second.may_declare(hash64(id));
@@ -430,7 +428,8 @@ void StaticChildren::check_value(const StaticValue& value, const FormerDeclarers
   if (const auto awaits = section == Section::absent && view_.is_new ? former.to_await(value) : NodeId())
     set(value.id, value.spec_hash, value.stopped, awaits);
   if (section == Section::replaced) set(value.id, kSectionRemoved, false);
-  if (section == Section::removed && lists_removed(value)) look_->found.removed.add(value.id);
+  if (section == Section::removed && lists_removed(value))
+    (child->durable() ? look_->found.spared : look_->found.removed).add(value.id);
   if (section == Section::absent && is_first_node()) look_->found.absent.add(value.id);
 }
 

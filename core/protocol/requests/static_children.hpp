@@ -64,9 +64,9 @@ class StaticChildren {
   /// What ran otherwise than the files say when it was through last.
   const FileChanges& changes() const { return told_; }
   void list(std::vector<Concern>& out) const;
-  /// Ends what does so now; what a file declares then starts as it is written there.
-  /// `by_hand`: also a durable child that would lose its state by that.
-  void apply(bool by_hand);
+  /// Ends what does so now; what a file declares then starts as it is written there. A durable child that
+  /// would lose its state by that keeps running.
+  void apply();
   /// The next slice of that. True: there is more.
   bool go_on_applying(std::size_t count);
 
@@ -82,8 +82,7 @@ class StaticChildren {
   /// complete.
   template <class InFile, class WithoutFile>
   bool go_through(SectionPass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
-  void choose(const std::string& id, bool is_removed);
-  void end_applying();
+  void choose(const std::string& id);
   bool forget_values(Applying& applying, std::size_t count);
   void set(const std::string& id, std::uint64_t spec_hash, bool stopped, NodeId awaits = {});
   bool declares(std::string_view id) const { return sections_.find(id) != nullptr; }

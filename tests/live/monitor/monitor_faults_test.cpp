@@ -176,7 +176,9 @@ const std::vector<Fault>& faults() {
        "mailbox_flood", [](const Lab& lab) { return lab.place("flooded"); }, "'flooded' holds 15 of 20"},
       {"child that crashes too often",
        [](Lab& lab) {
-         REQUIRE(lab.cluster.ask("a", {"start", "broken", "--type", "counter"}).exit == live::done);
+         REQUIRE(
+             lab.cluster.ask("a", {"start", "broken", "--type", "counter", "--restart", "transient"}).exit ==
+             live::done);
          for (int i = 0; i < 6; ++i) lab.cluster.ask("a", {"call", "broken", "crash", "{}"});
        },
        "child_failed", any, "crashed too often: 'broken'"},

@@ -248,7 +248,8 @@ TEST_CASE("doctor: an id is an argument in what it advises, and text where it is
   inside(of.before.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   inside(of.now.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   CHECK(only(examine(of)).advice ==
-        "hubctl lookup 'x;id>out;' shows why; hubctl restart 'x;id>out;' restarts the child; if its record "
+        "hubctl lookup 'x;id>out;' shows why; a permanent child is tried again by itself, and hubctl restart "
+        "'x;id>out;' tries now; if its record "
         "cannot be read, hubctl reset 'x;id>out;' erases the record");
   of = well();
   of.journals = {

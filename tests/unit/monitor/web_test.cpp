@@ -53,8 +53,8 @@ std::string header_of(const std::string& answer, const std::string& name) {
 }  // namespace
 
 TEST_CASE("web: addresses, names and secrets") {
-  CHECK(parse_listen("127.0.0.1:8080")->port == 8080);
-  CHECK(parse_listen("[::1]:0")->host == "::1");
+  CHECK(parse_listen("127.0.0.1:8080").value().port == 8080);
+  CHECK(parse_listen("[::1]:0").value().host == "::1");
   for (const char* bad : {"", "8080", ":8080", "127.0.0.1:", "127.0.0.1:x", "127.0.0.1:70000", "[::1:80"})
     CHECK_FALSE(parse_listen(bad).ok());
   for (const char* own : {"127.0.0.1", "127.9.9.9", "::1", "localhost", "LOCALHOST"}) CHECK(is_loopback(own));

@@ -206,8 +206,7 @@ void check_crashes(const Examination& of, Findings& out) {
     if (times >= kNoAccident)
       out.warn("crash_loop", where.first,
                "child '" + where.second + "' crashed " + std::to_string(times) + " times within a minute",
-               "zmq-monitor timeline " + as_argument(where.second) +
-                   " shows why; unless a reminder throws, the child fails at max_restarts");
+               "zmq-monitor timeline " + as_argument(where.second) + " shows why");
 }
 
 /// The newest event of the journal whose text has `mark`; null: none.

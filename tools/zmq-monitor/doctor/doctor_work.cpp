@@ -155,7 +155,8 @@ struct Trouble {
 };
 constexpr std::array kTroubles = {
     Trouble{"failed_children", "child_failed", "could not start, or crashed too often",
-            "hubctl lookup ID shows why; hubctl restart ID restarts the child; if its record cannot be read, "
+            "hubctl lookup ID shows why; a permanent child is tried again by itself, and hubctl restart ID "
+            "tries now; if its record cannot be read, "
             "hubctl reset ID erases the record",
             false},
     Trouble{"children_nowhere", "runs_nowhere", "without a node",
@@ -290,7 +291,7 @@ void check_native_crashes(const Examination& of, Findings& out) {
     const auto id = as_argument(child);
     out.critical("native_crash", "", "child '" + child + "' " + text + ", and is quarantined",
                  "zmq-monitor explain " + id + " shows the stack; after a fix hubctl restart " + id +
-                     " runs it again, and hubctl stop " + id + " removes it");
+                     " runs it again, and hubctl erase " + id + " removes it with its state");
   };
   for (const auto& [text, child] : children) report(child, text);
 }

@@ -82,7 +82,11 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
     {"children", "runs_nowhere missing_type",
      "no node has a child's role or type, or moves are frozen; a node lacks a type that it should run"},
     {"children", "runs_twice", "a child without replicas keeps running on several nodes"},
-    {"children", "files_changed", "static children differ from the config files; run `hubctl apply`"},
+    {"children", "files_changed",
+     "static children differ from the config files; run `hubctl apply`, or `hubctl erase` for a durable "
+     "child whose state they would discard"},
+    {"children", "outlives_parent",
+     "a durable child is stored with `crashes_with_parent`, which has no effect on it"},
     {"children", "files_disagree", "two nodes' config files declare a child differently"},
     {"children", "section_absent",
      "for a minute, only the config file of an absent node has declared a running child"},

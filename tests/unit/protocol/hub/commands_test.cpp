@@ -53,7 +53,7 @@ struct Node {
   Names passed{};
   std::uint64_t lock = 0;
   bool has_answered = false;
-  HubCore core{identity(), {}, std::move(*builtin_strategies().build(HubConfig{}))};
+  HubCore core{identity(), {}, *builtin_strategies().build(HubConfig{})};
 };
 
 TEST_CASE("commands: after an unlock, each turn passes one slice of the events") {

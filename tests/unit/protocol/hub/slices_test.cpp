@@ -123,7 +123,7 @@ TEST_CASE("slices: a call that times out is undone in slices, too") {
   }
   CHECK(runs >= kChildren / kSlice);
   CHECK(hub.longest <= 3 * kSlice);
-  REQUIRE(hub.started);
+  REQUIRE(hub.started.has_report());
   CHECK(hub.started->status == CallStatus::failed);
   CHECK(hub.started->errors().size() == kChildren);
 }
@@ -137,7 +137,7 @@ TEST_CASE("slices: a stop by prefix whose time ends before it has looked at all 
   hub.run();
   hub.now += StopOptions().timeout;
   hub.settle();
-  REQUIRE(hub.stopped);
+  REQUIRE(hub.stopped.has_report());
   CHECK(hub.stopped->status == CallStatus::failed);
   CHECK(hub.stopped->error().code == ErrorCode::timeout);
 }
