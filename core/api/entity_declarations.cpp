@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "core/api/executor_choice.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/text/strings.hpp"
@@ -23,25 +21,31 @@ std::string mistake_in_entity(const std::string& name, const EntityOptions& opti
   if (const auto good = check_stored_name("its name", name); !good) return good.error().message;
   if (name.find('/') != std::string::npos) return "its name must not contain '/', which separates the key";
   if (options.idle.count() <= 0) return "idle must be above 0";
-  if (type->workflow_version != 0 && (!options.durable || options.hosted || options.expire_after))
+  if (!options.durable && type->save)
+    return fmt::format(
+        "its class has a state, so say whether that is stored: set durable = true, or durable = false "
+        "to lose it whenever the entity is idle, in its EntityOptions or in [entity.{}]",
+        name);
+  const bool is_durable = options.durable.value_or(false);
+  if (type->workflow_version != 0 && (!is_durable || options.hosted || options.expire_after))
     return "a workflow is durable, runs in no host, and is erased after `keep` instead of expire_after";
   if (options.expire_after && options.expire_after->count() <= 0) return "expire_after must be above 0";
-  if (options.expire_after && !options.durable) return "expire_after needs durable = true";
+  if (options.expire_after && !is_durable) return "expire_after needs durable = true";
   if (options.hosted && options.executor == Executor::dedicated)
     return "a hosted entity cannot have a dedicated thread";
-  if (options.durable && !type->save)
+  if (is_durable && !type->save)
     return "it is durable, and its class has neither state() nor save_state() and load_state()";
   return {};
 }
 
 /// Also those whose class only a host knows.
-EntityDeclarations unchecked_entities(const WorkerTypes& types, const HubConfig& config) {
-  EntityDeclarations all;
+std::map<std::string, EntityOptions> unchecked_entities(const WorkerTypes& types, const HubConfig& config) {
+  std::map<std::string, EntityOptions> all;
   for (const auto& name : types.names())
     if (const auto& options = types.find(name)->entity) all[name] = *options;
   for (const auto& choice : config.entities) {
     auto& options = all[choice.type];
-    options = {choice.durable.value_or(options.durable),
+    options = {choice.durable ? choice.durable : options.durable,
                choice.idle.value_or(options.idle),
                choice.reentrant.value_or(options.reentrant),
                choice.executor.value_or(options.executor),
@@ -55,10 +59,17 @@ EntityDeclarations unchecked_entities(const WorkerTypes& types, const HubConfig&
 }  // namespace
 
 Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config) {
-  auto all = unchecked_entities(types, config);
-  for (const auto& [name, options] : all)
+  EntityDeclarations all;
+  for (const auto& [name, options] : unchecked_entities(types, config)) {
     if (auto mistake = mistake_in_entity(name, options, types); !mistake.empty())
       return {ErrorCode::invalid, mistake.insert(0, "entity '" + name + "': ")};
+    all[name] = {options.durable.value_or(false),
+                 options.idle,
+                 options.reentrant,
+                 options.executor,
+                 options.hosted,
+                 options.expire_after};
+  }
   return all;
 }
 
@@ -66,21 +77,12 @@ std::vector<std::string> doubts_about_entities(const WorkerTypes& types, const H
   std::vector<std::string> doubts;
   for (const auto& [name, options] : unchecked_entities(types, config)) {
     const auto type = types.find(name);
-    const auto section = std::ranges::find(config.entities, name, &EntityChoice::type);
-    const bool is_chosen = section != config.entities.end() && section->durable.has_value();
-    const bool is_meant_durable = options.durable || (type && type->entity.value_or(options).durable);
-    const auto begin = "the entity type '" + name + "' ";
-    if (is_meant_durable && (!options.durable || config.store.empty()))
-      doubts.push_back(
-          begin + "is durable, but " +
-          (options.durable ? "this node has no store (option store)" : "its section says durable = false") +
-          ": each activation starts without saved state");
-    else if (!options.durable && !is_chosen && type && type->save && !type->needs_host &&
-             !config.store.empty())
-      doubts.push_back(
-          fmt::format("{}has a state but is not durable, so it loses that state whenever it is idle: set "
-                      "durable = true, or confirm it with durable = false in [entity.{}]",
-                      begin, name));
+    const auto begin = "the entity type '" + name + "' is durable, but ";
+    if (options.durable == true && config.store.empty())
+      doubts.push_back(begin + "this node has no store (option store): only a member with a store runs it");
+    if (options.durable == false && type && type->entity && type->entity->durable == true)
+      doubts.push_back(begin +
+                       "its section says durable = false: each activation starts without saved state");
   }
   return doubts;
 }

@@ -12,7 +12,16 @@
 
 namespace processhub {
 
-using EntityDeclarations = std::map<std::string, EntityOptions, std::less<>>;
+/// The options of an entity type, from its code and its section.
+struct EntityDeclaration {
+  bool durable = false;
+  std::chrono::milliseconds idle{};
+  bool reentrant = false;
+  Executor executor = Executor::pooled;
+  bool hosted = false;
+  std::optional<std::chrono::milliseconds> expire_after{};
+};
+using EntityDeclarations = std::map<std::string, EntityDeclaration, std::less<>>;
 
 /// An error begins with "entity 'TYPE': ".
 Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config);

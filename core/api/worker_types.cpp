@@ -66,16 +66,9 @@ std::shared_ptr<const WorkerClass> WorkerTypes::find(std::string_view type) cons
   return it == classes_.end() ? nullptr : it->second;
 }
 
-std::string detail::warning_about(const IncompleteType& type) {
-  return std::string(type.name) + " has a member that its list of fields (" + std::string(type.fields) +
-         ") omits, so it is neither sent nor saved; if that is intended, name it in PROCESSHUB_OMITTED, or "
-         "PROCESSHUB_ADAPT_OMITTED for an adapted type";
-}
-
 std::vector<std::string> WorkerTypes::doubts() const {
   std::vector<std::string> out;
   std::map<std::string_view, std::set<std::string_view>> types_of;  // by name of the message
-  std::map<std::string_view, std::string_view> incomplete;
   for (const auto& [name, worker_class] : classes_) {
     if (!worker_class->has_handlers) {
       out.push_back("worker type '" + name +
@@ -84,9 +77,7 @@ std::vector<std::string> WorkerTypes::doubts() const {
     }
     for (const auto& handler : worker_class->handlers)
       if (!handler.type.empty()) types_of[handler.name].insert(handler.type);
-    for (const auto& type : worker_class->incomplete_types) incomplete.emplace(type.name, type.fields);
   }
-  for (const auto& [name, fields] : incomplete) out.push_back(detail::warning_about({name, fields}));
   for (const auto& [message, types] : types_of) {
     if (types.size() < 2) continue;
     out.push_back("message '" + std::string(message) + "' is both " + std::string(*types.begin()) + " and " +

@@ -14,7 +14,7 @@ namespace {
 template <auto Member, auto Parse>
 Result<void> set_parsed(EntityChoice& choice, const std::string& text) {
   const auto value = Parse(text);
-  if (!value) return value.error();
+  if (!value.ok()) return value.error();
   choice.*Member = *value;
   return {};
 }

@@ -67,7 +67,7 @@ TEST_CASE("node without a store: its stops and edits reach the store at once") {
   for (const auto* id : {"stopped", "edited"})
     mixed.await(cluster.start("a", {{.id = id, .type = "plain", .durable = true}}));
   mixed.await(cluster.metadata("a", "edited", {{"owner", "ops"}}));
-  mixed.await(cluster.stop("a", protocol::event::Select::ids, {"stopped"}));
+  mixed.await(cluster.erase("a", protocol::event::Select::ids, {"stopped"}));
   cluster.run_for(50ms);
   mixed.kill_all();
   mixed.restart_for_a_minute("b");
@@ -86,7 +86,10 @@ TEST_CASE("node without a store: it never shadows a stored entity") {
   CHECK(add(100) == 100);
   mixed.kill_all();
   mixed.restart_for_a_minute("a");
-  CHECK(add(1) == 1);
+  const auto& alone = mixed.cluster.call("a", "tally/1", "add", encode(counter_messages::Add{1}), 10s);
+  REQUIRE(mixed.cluster.run_until([&] { return alone.done(); }, 20s));
+  CHECK(alone.error.value().code == ErrorCode::refused);
+  CHECK(alone.error.value().message.contains("durable = false"));
   mixed.cluster.restart("b");
   mixed.cluster.run_for(3s);
   CHECK(add(5) == 105);
@@ -120,7 +123,7 @@ TEST_CASE("node without a store: it keeps the restored children of a durable par
   mixed.restart_for_a_minute("a");
   mixed.restart_for_a_minute("b");
   for (const auto* node : {"a", "b"}) CHECK((mixed.lists(node, "parent") && mixed.lists(node, "child")));
-  mixed.await(cluster.stop("a", protocol::event::Select::ids, {"parent"}));
+  mixed.await(cluster.erase("a", protocol::event::Select::ids, {"parent"}));
   CHECK(!mixed.lists("a", "child"));
 }
 

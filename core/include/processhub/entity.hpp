@@ -14,13 +14,14 @@ namespace processhub {
 
 /// Any text as the key of an entity: `"user/" + escape_key("Ann Lee")` is "user/Ann%20Lee". Different texts
 /// give different keys, in every version. The whole id still has at most 255 bytes.
-PROCESSHUB_NODISCARD PROCESSHUB_API std::string escape_key(std::string_view text);
+[[nodiscard]] PROCESSHUB_API std::string escape_key(std::string_view text);
 /// The text that escape_key() has made this key from.
-PROCESSHUB_NODISCARD PROCESSHUB_API std::string unescape_key(std::string_view key);
+[[nodiscard]] PROCESSHUB_API std::string unescape_key(std::string_view key);
 
 struct EntityOptions {
-  /// Its state is in the store while it is dormant. Otherwise it starts from nothing each time.
-  bool durable = false;
+  /// True: its state is in the store while it is dormant. False: it starts from nothing each time. For a
+  /// class with a state, either the code or the type's section must set this.
+  std::optional<bool> durable{};
   std::chrono::milliseconds idle = std::chrono::minutes(2);  ///< without a message, until it is dormant
   bool reentrant = false;                                    ///< only the handlers that say so are exclusive
   Executor executor = Executor::pooled;

@@ -52,7 +52,7 @@ Activations::Activations(Context& context, Registry& registry, RegistrySync& reg
                                          .executor = options.executor,
                                          .passivate_after = in_range(options.idle),
                                          .quiet = true,
-                                         .durable = options.durable && feed_.has_store(),
+                                         .durable = options.durable,
                                          .entity = true,
                                          .hosted = options.hosted}),
                     options.reentrant};
@@ -120,7 +120,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   if (type.spec.kind->durable)
     if (auto admitted = ctx_.admit_to_store(store::Work::activation, patience); !admitted) return admitted;
   const auto fits = limits_.admit(id, cause_for_limits(cause), active_.size(), starting_.size());
-  if (!fits) return fits.error();
+  if (!fits.ok()) return fits.error();
   if (!*fits) return retry_later(id), Result<void>();
 
   // Their nodes are down, or have no store. They must not go on beside this one.
@@ -140,6 +140,15 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   supervisor_.start(*registry_.find(uid), uid.counter, Role::active, StartReason::activation, true);
   cause_ = nullptr;
   return {};
+}
+
+Error Activations::why_nowhere(const std::string& id) const {
+  if (!placement_.facts().partitions().lacks_store(id))
+    return {ErrorCode::stopped, "no node can run the entity '" + id + "'"};
+  return {ErrorCode::refused, "the entity '" + id +
+                                  "' is durable, and no node with its type has a store: set the "
+                                  "option store, or durable = false in [entity." +
+                                  std::string(entity_type_in(id)) + "]"};
 }
 
 bool Activations::cannot_start(const std::string& id) const {
@@ -166,7 +175,7 @@ Result<void> Activations::restart(const std::string& id) {
 std::vector<std::string> Activations::types_without_store() const {
   std::vector<std::string> types;
   for (const auto& [name, options] : ctx_.identity.entities)
-    if (options.durable && kind_of(name + "/any") != EntityKind::durable) types.push_back(name);
+    if (options.durable && placement_.facts().partitions().lacks_store(name + "/any")) types.push_back(name);
   return types;
 }
 
@@ -174,10 +183,10 @@ void Activations::list(std::vector<Concern>& out) const {
   limits_.list(out);
   if (const auto types = membership_.joined() ? types_without_store() : std::vector<std::string>();
       !types.empty())
-    out.push_back(
-        {"store_missing", true,
-         "no member has a store, so these durable types lose every change: " + listed(types, std::identity()),
-         "set the option store, or confirm the loss with durable = false in [entity.TYPE]"});
+    out.push_back({"store_missing", true,
+                   "no member has a store, so calls to these durable types are refused: " +
+                       listed(types, std::identity()),
+                   "set the option store, or give up their state with durable = false in [entity.TYPE]"});
 }
 
 // -- workers

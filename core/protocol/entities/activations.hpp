@@ -48,6 +48,8 @@ class Activations {
   std::optional<std::string> next_doorbell() { return limits_.next_doorbell(active_.size(), has_room()); }
   /// It is quarantined, or its last start here has failed.
   bool cannot_start(const std::string& id) const;
+  /// The error for a call to an entity that has no owner.
+  Error why_nowhere(const std::string& id) const;
   /// Few are starting for their messages, so that more may be woken.
   bool has_room() const { return rung_.size() < kMostStartingForPolls; }
   std::size_t count() const { return active_.size(); }

@@ -126,7 +126,7 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
   if (hop.kind == EntityHop::wait) return false;
   if (hop.kind == EntityHop::nowhere) {
     if (request.token == 0) return activations_.retry_later(request.id), false;  // a node may come
-    return ends_.fail(request, ErrorCode::stopped, "no node can run the entity '" + request.id + "'"), true;
+    return ends_.fail(request, activations_.why_nowhere(request.id)), true;
   }
   if (request.hops == 0 && !drains_.keeps_order(request.id, hop.to ? hop.to : ctx_.self())) return false;
   if (hop.kind == EntityHop::forward) {

@@ -44,7 +44,7 @@ struct SpecValue {
   NodeId placement{};
   Noted noted{};
   Placed placed{};
-  /// Of a failed durable child: the node whose program could not start it. Another owner tries again.
+  /// Of a failed child that another owner tries again at once: the node on which it has failed.
   NodeId failed_at{};
   PROCESSHUB_FIELDS(version, writer, failed, why, placement, noted, placed, failed_at)
 

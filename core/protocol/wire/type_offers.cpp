@@ -67,6 +67,7 @@ OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entit
   for (const auto& name : types.names()) {
     out.push_back(hash64(name));
     if (types.find(name)->has_table) out.push_back(trait_offer(hash64(name), TypeTrait::has_table));
+    if (types.find(name)->save) out.push_back(trait_offer(hash64(name), TypeTrait::has_state));
     if (store.empty()) continue;
     if (types.find(name)->view.encode != nullptr)
       out.push_back(trait_offer(hash64(name), TypeTrait::has_view));
@@ -76,8 +77,7 @@ OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entit
       out.push_back(handler_offer(*types.find(name), handler.name));
   }
   for (const auto& [name, options] : entities)
-    out.push_back(trait_offer(
-        hash64(name), options.durable && !store.empty() ? TypeTrait::durable_entity : TypeTrait::entity));
+    out.push_back(trait_offer(hash64(name), options.durable ? TypeTrait::durable_entity : TypeTrait::entity));
   for (const auto& [name, options] : entities)
     if (options.expire_after) out.push_back(expiry_offer(name, *options.expire_after));
   std::ranges::sort(out);
@@ -100,6 +100,11 @@ bool EntityTypes::is_workflow(std::string_view id) const {
 }
 
 bool offers_store(const OfferedTypes& types) { return offers(types, hash64(kStoreOffer)); }
+
+bool offers_handover(const OfferedTypes& types, std::uint64_t type) {
+  static const auto offer = hash64(kHandoverOffer);
+  return !types || (offers(types, offer) && offers(types, trait_offer(type, TypeTrait::has_state)));
+}
 
 bool knows_keys_and_views(const OfferedTypes& types) {
   static const auto offer = hash64(kKeysAndViewsOffer);

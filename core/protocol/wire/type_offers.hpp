@@ -29,9 +29,11 @@ inline constexpr std::string_view kFormat3Offer = "store format 3";
 inline constexpr std::string_view kKeysAndViewsOffer = "keys and views";
 /// Likewise for a node that knows the message ph.publish.
 inline constexpr std::string_view kConfirmsOffer = "confirmed publications";
+/// Likewise for a node that gives and takes states in a cold move.
+inline constexpr std::string_view kHandoverOffer = "cold handover";
 
 /// What a node says of one of its worker types.
-enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view, workflow };
+enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view, workflow, has_state };
 /// `type`: the hash of its name.
 inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
   return type + static_cast<std::uint64_t>(trait);
@@ -73,11 +75,13 @@ bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::str
 /// False if nothing is said of it.
 bool offers_store(const OfferedTypes& types);
 bool knows_keys_and_views(const OfferedTypes& types);
+/// In a cold move, the node gives and takes the state of a child of this type. `type`: the hash of its name.
+bool offers_handover(const OfferedTypes& types, std::uint64_t type);
 /// For ph.keyed or ph.find, if that node does not.
 Error refusal_by_older_node(NodeId node, bool has_key);
 /// What a node with this store offers beside its types.
 std::vector<std::uint64_t> store_offers(std::string_view id);
-/// All that a node offers. Without a store its entities are not durable.
+/// All that a node offers. Only a node that also offers a store owns durable entities.
 OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store,
                        const Subscriptions& subscriptions);
 /// Those among `types` that are a subscription_offer().

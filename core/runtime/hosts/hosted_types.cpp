@@ -79,11 +79,11 @@ Result<std::unique_ptr<HostConnection>> add_offered_types(WorkerTypes& types, Ho
   auto connection = HostConnection::start(system, command, config);
   if (!connection) return refuse(connection.error().message);
   Result<bool> is_ready = false;
-  for (const auto slow = system.now() + std::chrono::seconds(1); is_ready && !*is_ready;) {
+  for (const auto slow = system.now() + std::chrono::seconds(1); is_ready.ok() && !*is_ready;) {
     if (system.now() > slow && is_interrupted()) return {ErrorCode::stopped, kStartInterrupted};
     is_ready = (*connection)->poll_hello(true);
   }
-  if (!is_ready) return refuse(is_ready.error().message);
+  if (!is_ready.ok()) return refuse(is_ready.error().message);
   if ((*connection)->types().empty()) return refuse("the host offers no worker type");
   for (const auto& offered : (*connection)->types()) types.add(class_of(offered));
   if (!types.error().empty()) return refuse(shown_text(types.error()));

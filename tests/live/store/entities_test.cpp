@@ -87,7 +87,7 @@ TEST_CASE("entities: hubctl lists them with their state, and activates none") {
     CHECK(has(node.refusal({"lookup", "counter/al"}), "is not active"));
     CHECK(has(node.refusal({"entities", "countr"}), "no node declares the entity type 'countr'"));
 
-    node({"stop", "counter/ada"});
+    node({"erase", "counter/ada"});
     node({"reset", "counter/al", "--yes"});
     CHECK(node({"entities", "counter"}).size() == 1);
     CHECK(node({"call", "counter/al", "get"})["total"] == 0);
@@ -164,7 +164,7 @@ TEST_CASE("entities: hubd --check accepts a section for a type of a plugin, and 
   const live::TempDir folder;
   const auto check = [&](const std::string& type) {
     const auto text = "listen = tcp://127.0.0.1:0\nplugin = " + live::program_path("libcounter.so") +
-                      "\n[entity." + type + "]\nidle = 1m\n";
+                      "\n[entity." + type + "]\ndurable = false\nidle = 1m\n";
     return live::run_program({live::program_path("hubd"), "--check", folder.write("node.ini", text)});
   };
   CHECK(check("counter").exit == 0);
@@ -204,7 +204,7 @@ TEST_CASE("entities: an export is imported as a whole or not at all") {
   });
 }
 
-TEST_CASE("entities: hubctl lists, exports and drops delayed messages, and a stop or reset discards them") {
+TEST_CASE("entities: hubctl lists, exports and drops delayed messages, and an erase or reset discards them") {
   with_each_store([](const NewStore& store) {
     const Node from(store("from", 3), "inbox_limit = 1\n");
     for (const auto* id : {"counter/1", "counter/2", "counter/3"}) from({"send", id, "add", "--after", "1h"});
@@ -220,7 +220,7 @@ TEST_CASE("entities: hubctl lists, exports and drops delayed messages, and a sto
     const Node to(store("to", 3));
     to({"import", to.cluster.directory().write("all.jsonl", text)});
     CHECK(to({"messages"}) == listed);
-    to({"stop", "counter/1"});
+    to({"erase", "counter/1"});
     to({"reset", "counter/2", "--yes"});
     CHECK(to({"messages", "drop", "--type", "counter", "--yes"})["dropped"] == 1);
     CHECK(to({"export"}).empty());
@@ -259,7 +259,7 @@ TEST_CASE("entities: a store of format 1 refuses them until hubctl upgrades it u
     node.cluster.start("b");
     node({"start", "till", "--count", "4", "--type", "counter", "--durable"});
     node({"call", "till-1", "add", R"({"by": 5})"});
-    node({"stop", "till-2", "till-3"});
+    node({"erase", "till-2", "till-3"});
     for (const auto& words :
          {Words{"call", "counter/1", "get"}, Words{"send", "till-1", "add"}, Words{"messages"}})
       CHECK(has(node.refusal(words), "hubctl store upgrade"));

@@ -8,7 +8,7 @@ using namespace entity_test;
 TEST_CASE("entities: the first message activates one, and an idle one keeps its state only in the store") {
   Desk desk;
   REQUIRE(desk.call("pad/ada", Note{"one"}));
-  CHECK(desk.cluster.lookup("b", "pad/ada")->spec.entity);
+  CHECK(desk.cluster.lookup("b", "pad/ada").value().spec.entity);
   desk.await_dormant("pad/ada");
   for (const auto* node : {"a", "b", "c"}) CHECK(desk.cluster.list(node).empty());
   desk.restart_all();
@@ -94,14 +94,14 @@ TEST_CASE("entities: a reminder wakes a dormant entity, also after all nodes wer
   CHECK(desk.notes("pad/1") == Texts{"reminded"});
 }
 
-TEST_CASE("entities: stop clears state, entries and reminders, and the next message begins a new entity") {
+TEST_CASE("entities: erase clears state, entries and reminders, and the next message begins a new entity") {
   for (const bool dormant : {false, true}) {
     Desk desk;
     REQUIRE(desk.call("pad/1", Note{"old"}));
     REQUIRE(desk.call("pad/1", Put{{{"key", "value"}}}));
     REQUIRE(desk.call("pad/1", Remind{30'000}));
     if (dormant) desk.await_dormant("pad/1");
-    REQUIRE(desk.cluster.stop("b", {"pad/1"}).value());
+    REQUIRE(desk.cluster.erase("b", {"pad/1"}).value());
     CHECK(desk.cluster.stored_entities().empty());
     desk.cluster.run_for(1min);
     REQUIRE(desk.call("pad/1", Note{"new"}));
@@ -111,12 +111,12 @@ TEST_CASE("entities: stop clears state, entries and reminders, and the next mess
   }
 }
 
-TEST_CASE("entities: a late copy of a call or a stop does not act on the next entity") {
+TEST_CASE("entities: a late copy of a call or an erase does not act on the next entity") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     Desk desk({}, seed);
     desk.cluster.faults("late_copy=1 store_repeat=0.3");
     REQUIRE(desk.call("pad/1", Note{"old"}));
-    REQUIRE(desk.cluster.stop("a", {"pad/1"}).value());
+    REQUIRE(desk.cluster.erase("a", {"pad/1"}).value());
     REQUIRE(desk.call("pad/1", Note{"new"}));
     desk.cluster.run_for(12s);
     CHECK(desk.notes("pad/1") == Texts{"new"});
@@ -186,11 +186,11 @@ TEST_CASE("table: it has what a map has, through throws, restarts and moves") {
   }
 }
 
-TEST_CASE("table: a child that is stopped and started again has no entries") {
+TEST_CASE("table: a child that is erased and started again has no entries") {
   Desk desk;
   desk.start_book("book");
   REQUIRE(desk.call("book", Put{{{"old", "1"}}}));
-  REQUIRE(desk.cluster.stop("a", {"book"}));
+  REQUIRE(desk.cluster.erase("a", {"book"}));
   desk.start_book("book");
   REQUIRE(desk.call("book", Put{{{"new", "2"}}}));
   desk.restart_all();

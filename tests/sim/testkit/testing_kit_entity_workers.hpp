@@ -107,7 +107,8 @@ struct Desk {
   ph::WorkerTypes types() {
     const auto make = [this] { return std::make_unique<Pad>(world); };
     ph::WorkerTypes all;
-    all.entity<Pad>("pad", {.durable = true, .idle = 10s}, make).entity<Pad>("scrap", {.idle = 10s}, make);
+    all.entity<Pad>("pad", {.durable = true, .idle = 10s}, make)
+        .entity<Pad>("scrap", {.durable = false, .idle = 10s}, make);
     return all.add<Pad>("book", make);
   }
   template <class M>

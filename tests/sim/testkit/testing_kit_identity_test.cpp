@@ -64,7 +64,7 @@ struct Sale : ph::Worker {
   ph::Task<> nap(Nap /*m*/) { co_await ctx().sleep(2s); }
   ph::Task<std::string> transact(Transact /*m*/) {
     std::string seen;
-    ctx().handle().post([&] {
+    std::ignore = ctx().handle().post([&] {
       seen = "posted:" + identity("");
       ctx().after(1ms, [&] { seen += " timer:" + identity(""); });
     });

@@ -70,7 +70,10 @@ TEST_CASE("passivated children stay where they are for everybody, and move with 
   CHECK(awake(cluster) == kAccounts);
   REQUIRE(cluster.run_until([&] { return awake(cluster) == 0; }, 5s));
   CHECK(cluster.check());
-  for (int i = 0; i < kAccounts; ++i) CHECK(cluster.lookup("c", name_of(i))->active() != nullptr);
+  for (int i = 0; i < kAccounts; ++i) {
+    const auto child = cluster.lookup("c", name_of(i)).value();
+    CHECK(child.active() != nullptr);
+  }
 
   diary().clear();
   cluster.add_nodes({"d", "e"});
