@@ -13,10 +13,26 @@ void Execution::check_thread() const {
     throw std::logic_error("the function of a run cannot create steps");
 }
 
+/// Returns the step whose cancel the function has ignored. A correct compensation may ignore other failures,
+/// so those are only logged.
+std::optional<std::uint32_t> Execution::review_ignored_failures() {
+  const auto ignored = unread_.take_ignored();
+  const std::string type(entity_type_in(cell_.id()));
+  for (const auto position : ignored.others)
+    if (cell_.services().concerns().is_first_warning(type + " ignores step " + std::to_string(position)))
+      cell_.services().warn("the workflow '" + cell_.id() + "' has ignored the failure of " +
+                            describe_step(journal_, position) + " (" +
+                            journal_.steps.at(position).error->message +
+                            "): check its result, or call ignore() on it");
+  return ignored.cancel;
+}
+
 void Execution::begin_new(std::uint32_t position, StepRecord step, detail::StepRequest& request) {
-  for (const auto& type : request.incomplete_types)
-    if (cell_.services().concerns().is_first_warning("omits " + std::string(type.name)))
-      cell_.services().warn("the step '" + step.name + "' of '" + cell_.id() + "': " + warning_about(type));
+  if (const auto cancelled = review_ignored_failures())
+    return stop_at(*cancelled,
+                   "it was cancelled, but the function has not read its result, and would continue with '" +
+                       step.name + "': check the result, or call ignore() on it",
+                   true);
   const TraceScope scope(recorder_.trace_of(position));
   if (auto& publication = request.publication)
     cell_.publish_typed(request.to, request.message, std::move(publication->body), {publication->reliable},
@@ -51,13 +67,16 @@ void Execution::on_created(std::uint32_t position, detail::StepRequest& request)
 
 /// A cancel is used up only now, because the function may never await the step that it has ended. Release
 /// 0.3 has not numbered cancels.
-void Execution::on_read(std::uint32_t position) {
+detail::ReadFlag Execution::on_read(std::uint32_t position) {
   const auto seen = waits_.on_read(position);
   const auto& step = journal_.steps.at(mutated(Mutation::index_keeps_cancel) ? position : seen);
   const bool is_cancelled =
       step.error && (step.cancel || (step.is_wait() && step.error->reason == kCancelledReason));
   if (is_cancelled && step.cancel.value_or(0) == journal_.earlier_cancels)
     journal_.cancellation = Cancellation::delivered;
+  // The index of a first_of shows no failure, so the function has yet to read the winner's cancel.
+  if (is_cancelled) return unread_.watch(seen, step.cancel.value_or(0));
+  return step.error && seen == position ? unread_.watch(position, std::nullopt) : detail::ReadFlag();
 }
 
 void Execution::on_paused(const std::vector<std::uint32_t>& released) {
@@ -67,7 +86,9 @@ void Execution::on_paused(const std::vector<std::uint32_t>& released) {
     return stop({"its result cannot be stored: " + value.error().message});
   for (const auto position : released)
     if (position != 0) waits_.on_released(position);
-  if (output()) waits_.on_function_ended();
+  if (!output()) return;
+  waits_.on_function_ended();
+  review_ignored_failures();
 }
 
 /// Only a workflow has a handler for it.

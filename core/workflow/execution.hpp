@@ -9,6 +9,7 @@
 
 #include "core/workflow/replay.hpp"
 #include "core/workflow/runs.hpp"
+#include "core/workflow/unread_failures.hpp"
 #include "core/workflow/waits.hpp"
 
 namespace processhub::workflow {
@@ -39,18 +40,20 @@ class Execution final : public Replay {
   void begin_new(std::uint32_t position, StepRecord step, detail::StepRequest& request) override;
   void on_created(std::uint32_t position, detail::StepRequest& request) override;
   void on_awaited(std::uint32_t position) override { waits_.on_awaited(position); }
-  void on_read(std::uint32_t position) override;
+  detail::ReadFlag on_read(std::uint32_t position) override;
   void on_paused(const std::vector<std::uint32_t>& released) override;
   void end_due_steps() override;
   bool may_continue() const override { return runs_.first() == 0 && !awaits_recreation(); }
   void check_thread() const override;
 
+  std::optional<std::uint32_t> review_ignored_failures();
   void pass_on_cancel(std::uint32_t call);
 
   Recorder& recorder_;
   runtime::WorkerCell& cell_;
   Runs runs_;
   Waits waits_{journal_, recorder_};
+  UnreadFailures unread_{};
   std::set<std::uint32_t> cancellable_calls_{};
 };
 

@@ -124,11 +124,12 @@ bool Replay::take(std::uint32_t position, detail::StepReader& reader) {
   if (obstacle_ || !may_continue()) return false;
   const auto& step = journal_.steps.at(position);
   if (!step.ended) return false;
-  if (const auto read = reader.read(step.value, step.error); !read)
+  if (const auto read = step.error ? Result<void>() : reader.read(step.value); !read)
     return stop_at(position, "its stored result does not fit: " + read.error().message, true), false;
   if (step.kind == StepKind::receive)
     signal_caller_ = step.arrival ? caller_of(step.arrival->caller) : CallerInfo();
-  on_read(position);
+  auto is_read = on_read(position);
+  if (step.error) reader.fail(step.error->error(), std::move(is_read));
   return true;
 }
 

@@ -42,7 +42,8 @@ class Replay : private detail::StepLog {
   /// The function has created this step, now or in an earlier replay.
   virtual void on_created(std::uint32_t /*position*/, detail::StepRequest& /*request*/) {}
   virtual void on_awaited(std::uint32_t /*position*/) {}
-  virtual void on_read(std::uint32_t /*position*/) {}
+  /// The function gets the result of this step. Returns the flag for that result if it is a failure.
+  virtual detail::ReadFlag on_read(std::uint32_t /*position*/) { return {}; }
   /// The function has suspended or ended, after it has destroyed these steps.
   virtual void on_paused(const std::vector<std::uint32_t>& /*released*/) {}
   /// Before each attempt to resume the function.

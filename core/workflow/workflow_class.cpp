@@ -28,8 +28,7 @@ struct FirstWorkflowView {
 
 template <class M>
 HandlerEntry own_workflow_message() {
-  detail::IncompleteTypes unused;
-  return detail::workflow_message<M, void>(unused).handler;
+  return detail::workflow_message<M, void>().handler;
 }
 
 }  // namespace
@@ -48,7 +47,6 @@ WorkerClass detail::workflow_class(std::string type, WorkflowDefinition definiti
   made.type = std::move(type);
   made.workflow_version = shared->options.version;
   made.workflow_keep = shared->options.keep;
-  made.incomplete_types = shared->incomplete_types;
   made.may_defer_moves = nullptr;
   made.handlers = {
       workflow_handler<&WorkflowWorker::start>(shared->input.handler),

@@ -172,7 +172,7 @@ void WorkflowWorker::erase() {
   recorder_->give_up_signals();
   if (journal_.status == WorkflowStatus::pending && journal_.is_cancel_pending())
     recorder_->give_up(kCancelWorkflow, encode(CancelWorkflow()), {}, 0);
-  ctx().stop_self();
+  ctx().erase_self();
   cell().durable()->keep_delayed_messages();
   if (was_empty) cell().durable()->report_no_erasure();
 }

@@ -67,7 +67,7 @@ template <class T>
 Result<Bytes> stored_result(const T& value) {
   if constexpr (!IsResult<T>::value) {
     return processhub::encode_named(value);
-  } else if (!value) {
+  } else if (!value.ok()) {
     return value.error();
   } else if constexpr (std::is_void_v<typename T::value_type>) {
     return Bytes();
@@ -152,11 +152,7 @@ class Steps {
   /// flow continues only when no `run` is open. So `work` may capture by reference the locals that stay alive
   /// and unchanged until then.
   template <class Work>
-  [[nodiscard]] auto run(std::string_view name, Work&& work,
-                         StepOptions options = {}) PROCESSHUB_DETAIL_MUTABLE {
-    static_assert(detail::kMayBeAwaitedUnnamed<Work>,
-                  "g++ 12 destroys the captures of a lambda inside co_await twice: give the lambda a name, "
-                  "`const auto pay = [card] {...}; co_await steps.run(name, pay)`");
+  [[nodiscard]] auto run(std::string_view name, Work&& work, StepOptions options = {}) {
     using Value = typename detail::ValueOf<detail::WorkResult<std::decay_t<Work>>>::Type;
     using Yielded = Result<Value>;
     auto step = begin_run<Value>(name, options,
@@ -166,19 +162,14 @@ class Steps {
                                  });
     if constexpr (detail::kCapturesReferences<Work>)
       return detail::BorrowingStep<Yielded>(std::move(step));
-    else if constexpr (PROCESSHUB_DETAIL_LEVEL_5)
-      return detail::RunStep<Yielded>(std::move(step));
     else
-      return step;
+      return detail::RunStep<Yielded>(std::move(step));
   }
   /// One `run` for a copy of each item, in parallel: `work(item)`, `work(item, key)` or `work(item, key,
   /// stop_token)`. They begin when this is awaited, which yields their results in the order of the items.
   template <std::ranges::input_range Items, class Work>
   [[nodiscard]] auto run_each(std::string_view name, const Items& items, Work&& work,
                               StepOptions options = {}) {
-    static_assert(detail::kMayBeAwaitedUnnamed<Work>,
-                  "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or "
-                  "give the lambda a name");
     using Item = std::ranges::range_value_t<Items>;
     using Shared = const std::decay_t<Work>;
     const auto shared = std::make_shared<Shared>(std::forward<Work>(work));
@@ -195,14 +186,14 @@ class Steps {
   template <class R = detail::DeducedAnswer, class M>
   [[nodiscard]] Step<Result<detail::AnswerTo<R, M>>> call(std::string_view name, std::string_view to,
                                                           M&& message, CallStepOptions options = {}) {
-    auto request = with_message<detail::AnswerTo<R, M>>(Kind::call, name, to, std::forward<M>(message));
+    auto request = with_message(Kind::call, name, to, std::forward<M>(message));
     request.options.cancellable = options.cancellable;
     return {log_, std::move(request)};
   }
   /// The same without an answer. It need not be awaited.
   template <class M>
   Step<void> send(std::string_view name, std::string_view to, M&& message) {
-    return {log_, with_message<void>(Kind::send, name, to, std::forward<M>(message))};
+    return {log_, with_message(Kind::send, name, to, std::forward<M>(message))};
   }
   /// Publishes when this step is saved. Durable subscriptions get the message exactly once, and other
   /// subscribers at most once. It need not be awaited.
@@ -211,7 +202,7 @@ class Steps {
                      PublishOptions options = {}) {
     using Message = std::remove_cvref_t<M>;
     auto plain = processhub::encode<Message>(message);
-    auto request = with_message<void>(Kind::send, name, topic, std::forward<M>(message));
+    auto request = with_message(Kind::send, name, topic, std::forward<M>(message));
     request.message = detail::published_name<Message>();
     request.publication = {std::move(plain), options.reliable};
     return {log_, std::move(request)};
@@ -264,12 +255,7 @@ class Steps {
   template <class Value>
   // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved
   Step<Result<Value>> begin_run(std::string_view name, StepOptions options, detail::StepWork work) {
-    return {log_,
-            {.kind = Kind::run,
-             .name = name,
-             .work = std::move(work),
-             .incomplete_types = detail::incomplete_types_in<Value>(),
-             .options = options}};
+    return {log_, {.kind = Kind::run, .name = name, .work = std::move(work), .options = options}};
   }
   /// Its frame must not name the type of a lambda, or g++ warns of its linkage.
   template <class Value>
@@ -281,19 +267,15 @@ class Steps {
     const auto all = processhub::when_all(std::move(open));
     co_return co_await all;
   }
-  template <class Answer, class M>
+  template <class M>
   static detail::StepRequest with_message(Kind kind, std::string_view name, std::string_view to,
                                           M&& message) {
-    static_assert(detail::kMayBeAwaitedUnnamed<M>,
-                  "g++ 12 destroys temporaries like this one twice inside co_await: give the message a name, "
-                  "`const Take take{...}; co_await steps.call(name, to, take)`");
     using Message = std::remove_cvref_t<M>;
     return {.kind = kind,
             .name = name,
             .to = to,
             .message = message_name<Message>(),
-            .body = detail::encode_labelled<Message>(message),
-            .incomplete_types = detail::incomplete_types_in<Message, Answer>()};
+            .body = detail::encode_labelled<Message>(message)};
   }
 
   detail::StepLog& log_;
@@ -328,13 +310,11 @@ struct WorkflowDefinition {
   std::function<Result<Flow<Result<Bytes>>>(Steps&, const EncodedValue& input)> replay{};
   /// The stored output, as a handler would answer it.
   Result<Bytes> (*answer)(const EncodedValue& output, bool named) = nullptr;
-  std::vector<IncompleteType> incomplete_types{};
 };
 PROCESSHUB_API WorkerClass workflow_class(std::string type, WorkflowDefinition definition);
 
 template <class M, class Answer>
-WorkflowDefinition::Message workflow_message(IncompleteTypes& incomplete) {
-  incomplete.inspect<M>();
+WorkflowDefinition::Message workflow_message() {
   return {{.name = std::string(message_name<M>()),
            .type = full_type_name<M>(),
            .check = &check_as<M>,
@@ -394,23 +374,19 @@ WorkflowDefinition define_workflow(WorkflowOptions options, Factory factory) {
   using Value = typename ValueOf<typename Signature::Answer>::Type;
   static_assert(answers_as_declared<Signature>(),
                 "a workflow returns another type than the ph_answer of its input");
-  IncompleteTypes incomplete;
-  incomplete.inspect<Value>();
-  WorkflowDefinition all{options,
-                         detail::workflow_message<Input, Value>(incomplete),
-                         {detail::workflow_message<Signals, void>(incomplete)...}};
+  WorkflowDefinition all{
+      options, detail::workflow_message<Input, Value>(), {detail::workflow_message<Signals, void>()...}};
   all.replay = [shared = std::make_shared<const Factory>(std::move(factory))](
                    Steps& steps, const EncodedValue& stored) -> Result<Flow<Result<Bytes>>> {
     auto input = detail::decode_stored<Input>(stored);
-    if (!input) return input.error();
+    if (!input.ok()) return input.error();
     return detail::run_workflow<typename Signature::Answer>(steps, detail::make_workflow<W>(*shared),
                                                             std::move(input));
   };
   all.answer = [](const EncodedValue& output, bool named) {
     const auto value = detail::decode_stored<Value>(output);
-    return value ? detail::answer_of(value, named) : output.bytes;
+    return value.ok() ? detail::answer_of(value, named) : output.bytes;
   };
-  all.incomplete_types = incomplete.take();
   return all;
 }
 

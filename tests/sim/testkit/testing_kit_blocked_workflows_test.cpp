@@ -51,6 +51,59 @@ TEST_CASE("blocked workflows: changed code repeats and skips nothing, and a roll
   }
 }
 
+TEST_CASE("blocked workflows: an ignored cancel blocks the next step, until the function checks it") {
+  const auto trial = [](const std::string& way) -> Function {
+    return [way](ph::Steps& steps) -> Text {
+      {
+        const auto slept = co_await steps.sleep("trial", 720h);
+        if (way == "ignore") slept.ignore();
+        if (way == "check" && !slept) co_return "cancelled";
+      }
+      co_return std::to_string((co_await steps.call("charge", "counter/1", Add{9})).value());
+    };
+  };
+  for (const auto& [cure, result] : {std::pair("check", "cancelled"), std::pair("ignore", "9")}) {
+    CAPTURE(cure);
+    Flows flows(trial("discard"));
+    flows.begin();
+    REQUIRE(flows.call("a", "flow/1", ph::CancelWorkflow{}));
+    flows.run_for(10min);
+    CHECK((flows.view().status == Status::blocked && flows.shows("ignore()")));
+    CHECK(flows.call("a", "counter/1", Add{}).value() == 0);
+    flows.deploy(trial(cure));
+    flows.run_for(10min);
+    CHECK(flows.result() == result);
+  }
+}
+
+TEST_CASE("blocked workflows: the index of first_of does not count as reading its winner's cancel") {
+  Flows flows([](ph::Steps& steps) -> Text {
+    const auto month = steps.sleep("month", 720h);
+    const auto notice = steps.receive<Note>("notice");
+    if (co_await steps.first_of("next", month, notice) == 1) co_return "ended";
+    co_return std::to_string((co_await steps.call("charge", "counter/1", Add{9})).value());
+  });
+  flows.begin();
+  REQUIRE(flows.call("a", "flow/1", ph::CancelWorkflow{}));
+  flows.run_for(10min);
+  CHECK(flows.view().status == Status::blocked);
+  CHECK(flows.call("a", "counter/1", Add{}).value() == 0);
+}
+
+TEST_CASE("blocked workflows: a cancel that one step has shown, or another ignored failure, blocks nothing") {
+  Flows flows([](ph::Steps& steps) -> Text {
+    static_cast<void>(co_await steps.call("refund", "counter/1", Add{-1}));
+    const auto first = steps.sleep("first", 720h);
+    const auto second = steps.sleep("second", 720h);
+    static_cast<void>(co_await first);
+    if (co_await second) co_return "not cancelled";
+    co_return std::to_string((co_await steps.call("undo", "counter/1", Add{1})).value());
+  });
+  flows.begin();
+  REQUIRE(flows.call("a", "flow/1", ph::CancelWorkflow{}));
+  CHECK(flows.result() == "1");
+}
+
 TEST_CASE("blocked workflows: steps of one name differ by their receivers") {
   const auto reserve = [](const Log& ids) -> Function {
     return [ids](ph::Steps& steps) -> Text {

@@ -16,7 +16,7 @@ auto charge(ph::Steps& steps, int& charges, ph::StepOptions options = {}) {
 
 }  // namespace
 
-TEST_CASE("workflow cancels: the index of first_of uses up the cancel that has ended its winner") {
+TEST_CASE("workflow cancels: a cancel that has decided a first_of counts once") {
   for (const bool replays : {false, true}) {
     int charges = 0;
     Flows flows(
@@ -25,6 +25,7 @@ TEST_CASE("workflow cancels: the index of first_of uses up the cancel that has e
             const auto month = steps.sleep("month", 1h);
             const auto notice = steps.receive<Note>("notice");
             if (co_await steps.first_of("next", month, notice) == 1) co_return "ended";
+            (co_await month).ignore();
             co_await charge(steps, charges);
           }
         },
@@ -44,6 +45,7 @@ TEST_CASE("workflow cancels: a cancelled loser of first_of wins the next one") {
     for (int months = 0;; ++months) {
       const auto month = steps.sleep("month", 1h);
       if (co_await steps.first_of("next", month, contract) == 1) co_return std::to_string(months);
+      (co_await month).ignore();
     }
   });
   flows.begin();
@@ -59,7 +61,7 @@ TEST_CASE("workflow cancels: a second cancel counts if release 0.4 has stored th
       const auto note = steps.receive<Note>("note");
       const auto offer = steps.sleep("offer", 1h);
       const auto race = steps.first_of("race", note, offer);
-      if (reads_index) co_await race;
+      if (reads_index && co_await race == 0) (co_await note).ignore();
       const Begin approval;
       static_cast<void>(co_await steps.call("approve", "flow/boss", approval));
       if (throws) throw std::runtime_error("a bug");

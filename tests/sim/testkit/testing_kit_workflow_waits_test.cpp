@@ -80,7 +80,7 @@ TEST_CASE("workflow waits: a cancellable call passes each cancel on") {
   Flows flows([](ph::Steps& steps) -> Text {
     if (steps.id() == "flow/1")
       co_return co_await steps.call("child", "flow/2", Begin{}, {.cancellable = true});
-    (void)co_await steps.sleep("work", 1h);
+    (co_await steps.sleep("work", 1h)).ignore();
     co_return (co_await steps.sleep("undo", 1h)).error();
   });
   flows.begin();
@@ -104,7 +104,7 @@ TEST_CASE("workflow waits: a message that was stored after the deadline does not
 TEST_CASE("workflow waits: a second cancel counts, also across a replay") {
   Flows flows(
       [](ph::Steps& steps) -> Text {
-        co_await steps.receive<Note>("optional");
+        (co_await steps.receive<Note>("optional")).ignore();
         co_await steps.call("between", "counter/1", Add{1});
         co_return co_await nap(steps);
       },

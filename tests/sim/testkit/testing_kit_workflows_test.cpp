@@ -229,14 +229,14 @@ TEST_CASE("workflows: a run that its node dies with runs again with the same key
   CHECK(flows.view().status == Status::completed);
 }
 
-TEST_CASE("workflows: a stop tells whoever waits, and does not start it again") {
+TEST_CASE("workflows: an erase tells whoever waits, and does not start it again") {
   Flows flows([](ph::Steps& steps) -> Text {
     if (steps.id() == "flow/2") co_return co_await await_note(steps);
     co_return co_await steps.call("child", "flow/2", Begin{});
   });
   const auto caller = flows.begin_call("a", "flow/2", Begin{}, 1min);
   flows.begin();
-  REQUIRE(flows.stop("a", {"flow/2"}));
+  REQUIRE(flows.erase("a", {"flow/2"}));
   CHECK(flows.result() == "erased");
   CHECK(caller.result().error().reason == "erased");
   CHECK(flows.stored_entities() == Log{"flow/1"});

@@ -49,9 +49,9 @@ struct WorkflowNode {
     config.log_level = "error";
     config.activation_rate = config.max_active_entities;
     auto types = WorkerTypes().entity<Purse>("purse", {.durable = true});
-    return std::move(Hub::start(config, types.workflow<ErrandFlow>("errand", {}, [this] {
-                       return ErrandFlow{steps_run};
-                     })).value());
+    return Hub::start(config,
+                      types.workflow<ErrandFlow>("errand", {}, [this] { return ErrandFlow{steps_run}; }))
+        .value();
   }
   std::string next_id() { return fmt::format("errand/{}", ++last); }
 

@@ -34,7 +34,7 @@ struct Job {
 
 }  // namespace
 
-TEST_CASE("the work of a run is asked to stop when its workflow is restarted or stopped") {
+TEST_CASE("the work of a run is asked to stop when its workflow is restarted or erased") {
   Counts counts;
   const TemporaryDirectory folder;
   auto options = config();
@@ -45,7 +45,7 @@ TEST_CASE("the work of a run is asked to stop when its workflow is restarted or 
   REQUIRE(eventually([&] { return counts.begun == 1; }));
   REQUIRE(hub.restart_child("job/1").get());
   REQUIRE(eventually([&] { return counts.stopped == 1 && counts.begun == 2; }));
-  REQUIRE(hub.stop_child("job/1").get());
+  REQUIRE(hub.erase_child("job/1").get());
   CHECK(eventually([&] { return counts.stopped == 2; }));
 }
 

@@ -156,6 +156,11 @@ class FlowInterpreter {
     const auto result = co_await held;
     see(sight, text_of(result));
   }
+  /// Otherwise a cancel that has decided a race would block the workflow.
+  template <class T>
+  static Flow<> ignore(const Held<T>& held) {
+    (co_await held).ignore();
+  }
   Flow<> read(const Sight& sight, const Member& member) {
     return std::visit([&](const auto& held) { return read_held(sight, held); }, member);
   }
@@ -179,7 +184,10 @@ class FlowInterpreter {
         std::visit([&](const auto& a, const auto& b) { return steps_->first_of(name_of(step), a, b); },
                    members[0], members[1]);
     const auto winner = co_await first;
-    if (step.has("index")) co_return see(sights.at(winner), "wins");
+    if (step.has("index")) {
+      see(sights.at(winner), "wins");
+      co_return co_await std::visit([](const auto& held) { return ignore(held); }, members.at(winner));
+    }
     co_await read(sights.at(winner), members.at(winner));
     if (step.has("all")) co_await read(sights.at(1 - winner), members.at(1 - winner));
   }
