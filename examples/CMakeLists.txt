@@ -1,7 +1,6 @@
 # Every folder is one example. plugin.cpp or *_plugin.cpp becomes lib<folder>.so, which hubd loads;
 # main.cpp becomes the program example_<folder>; *_test.cpp files become example_<folder>_test, on the test kit, which
 # CTest runs. All see the installed interface only. A folder with a CMakeLists.txt builds itself.
-add_compile_definitions(PROCESSHUB_API_LEVEL=5)  # as find_package(processhub 0.5) does
 ph_subfolders(examples)
 foreach(example IN LISTS examples)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${example}/CMakeLists.txt")

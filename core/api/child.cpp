@@ -4,7 +4,6 @@
 #include <stdexcept>
 #include <utility>
 
-#include "core/api/executor_choice.hpp"
 #include "core/api/metadata.hpp"
 #include "core/base/text/strings.hpp"
 
@@ -45,7 +44,7 @@ Result<void> check_name(std::string_view field, std::string_view text, bool may_
 Result<void> check_limits(const ChildSpec& spec) {
   if (spec.args.bytes().size() > kMaxArgs) return {ErrorCode::invalid, "args are larger than 16 MiB"};
   if (spec.restart > Restart::temporary) return {ErrorCode::invalid, "restart has an unknown value"};
-  if (spec.executor > kProcessExecutor) return {ErrorCode::invalid, "executor has an unknown value"};
+  if (spec.executor > Executor::process) return {ErrorCode::invalid, "executor has an unknown value"};
   if (spec.hosted && spec.executor == Executor::dedicated)
     return {ErrorCode::invalid, "a hosted child cannot have a dedicated thread"};
   if (spec.max_seconds && spec.max_seconds->count() <= 0)
@@ -68,6 +67,10 @@ Result<void> check_parent(const ChildSpec& spec) {
   if (spec.parent == spec.id) return {ErrorCode::invalid, "parent is the child itself"};
   if (spec.crashes_with_parent && spec.parent.empty())
     return {ErrorCode::invalid, "crashes_with_parent needs a parent"};
+  if (spec.crashes_with_parent && spec.durable)
+    return {ErrorCode::invalid,
+            "a crash of its parent must not erase a durable child: remove crashes_with_parent, and call "
+            "erase_children_of in the parent's on_start if you want that"};
   return {};
 }
 
@@ -128,7 +131,15 @@ std::string_view to_string(Restart restart) {
 }
 
 std::string_view to_string(Executor executor) {
-  return executor > kProcessExecutor ? "?" : to_string(executor_choice(executor, false));
+  switch (executor) {
+    case Executor::pooled:
+      return "pooled";
+    case Executor::dedicated:
+      return "dedicated";
+    case Executor::process:
+      return "process";
+  }
+  return "?";
 }
 
 std::string_view to_string(Role role) {
@@ -263,7 +274,7 @@ std::vector<Error> StartResult::errors() const { return errors_of(children); }
 Error StartResult::error() const { return failure ? *failure : first_cause_of(errors()); }
 
 Result<StartResult> all_or_error(Result<StartResult> result) {
-  if (result && !*result) return result->error();
+  if (!result) return result.error();
   return result;
 }
 

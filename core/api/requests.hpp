@@ -62,10 +62,12 @@ struct Stop {
   StopBy select = StopBy::ids;
   std::vector<std::string> values{};  ///< the ids, or one prefix, tag or parent
   StopOptions options{};
+  bool erases = false;  ///< the verb `erase`; otherwise whatever is durable is refused
   static void fields(auto& r, auto&& f) {
     f("select", r.select, Field::local);
     f("values", r.values, Field::local);
     f("timeout_ms", r.options.timeout);
+    f("erase", r.erases, Field::local);
   }
 };
 

@@ -98,4 +98,27 @@ void KeptBytes::remove_owner() noexcept {
   if (shared_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1) delete shared_;
 }
 
+struct ReadFlag::Shared {
+  std::atomic<bool> is_set{false};
+  std::atomic<std::size_t> owners{1};
+};
+
+ReadFlag ReadFlag::create() {
+  ReadFlag flag;
+  flag.shared_ = new Shared;
+  return flag;
+}
+
+bool ReadFlag::is_set() const { return shared_->is_set; }
+
+bool ReadFlag::has_copies() const { return shared_->owners > 1; }
+
+void ReadFlag::add_owner() noexcept { shared_->owners.fetch_add(1, std::memory_order_relaxed); }
+
+void ReadFlag::remove_owner() noexcept {
+  if (shared_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1) delete shared_;
+}
+
+void ReadFlag::set_shared() const noexcept { shared_->is_set = true; }
+
 }  // namespace processhub::detail

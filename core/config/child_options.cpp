@@ -60,7 +60,7 @@ Result<void> set_duration(ChildSpec& spec, const std::string& text) {
 template <auto Member>
 Result<void> set_flag(ChildSpec& spec, const std::string& text) {
   const auto value = parse_flag(text);
-  if (!value) return value.error();
+  if (!value.ok()) return value.error();
   spec.*Member = *value;
   return {};
 }
@@ -108,8 +108,8 @@ std::string get_duration(const ChildSpec& spec) {
 constexpr std::array kRestarts{Restart::permanent, Restart::transient, Restart::temporary};
 
 Result<void> set_executor_word(ChildSpec& spec, const std::string& text) {
-  auto choice = ExecutorChoice::pooled;
-  auto set = set_word(choice, kExecutorChoices, text);
+  auto choice = Executor::pooled;
+  auto set = set_word(choice, kExecutors, text);
   if (set) set_executor(spec, choice);
   return set;
 }

@@ -64,7 +64,7 @@ Result<void> read_with(const StrategyOptions& options, const std::string& key, T
   const auto given = options.find(key);
   if (given == options.end()) return {};
   auto value = parse(given->second);
-  if (!value) return {ErrorCode::invalid, key + ": " + value.error().message};
+  if (!value.ok()) return {ErrorCode::invalid, key + ": " + value.error().message};
   out = *value;
   return {};
 }

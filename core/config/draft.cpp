@@ -71,7 +71,7 @@ std::optional<PluginKey> plugin_key_of(const NodeDraft& node, const Setting& set
 Result<void> set_outlet(NodeDraft& node, const Setting& setting) {
   if (setting.key == kLogJson) {
     const auto flag = parse_flag(setting.value);
-    if (!flag) return flag.error();
+    if (!flag.ok()) return flag.error();
     node.log_json = *flag;
     return {};
   }

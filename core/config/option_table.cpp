@@ -75,8 +75,10 @@ const std::array kHubOptions{
     Option{"spec_copies", &H::spec_copies, Unit::count,
            "how many other nodes must confirm a start or stop; all, if there are fewer"},
 
-    Option{"max_restarts", &H::max_restarts, Unit::count,
-           "a child that crashes more often within max_seconds is marked as failed"},
+    Option{
+        "max_restarts", &H::max_restarts, Unit::count,
+        "a child that crashes more often within max_seconds stays failed; default: it fails after 5, and a "
+        "permanent child is tried again"},
     Option{"max_seconds", &H::max_seconds, Unit::duration, "time window of max_restarts", 1},
     Option{"restart_backoff", &H::restart_backoff, Unit::duration,
            "delay before the second restart in the window; it doubles with each restart"},
@@ -188,8 +190,10 @@ const std::array kHubOptions{
     Option{"gateway_key", &H::gateway_key, Unit::file, "PEM private key of gateway_certificate"},
     Option{"gateway_min_tls", &H::gateway_min_tls, Unit::text,
            "oldest version of TLS that the gateway accepts: 1.0, 1.1, 1.2 or 1.3"},
-    Option{"gateway_json", &H::gateway_json, Unit::text,
-           "plain, or lossless: 64-bit integers, times and bytes are strings, as in protobuf's JSON"},
+    Option{
+        "gateway_json", &H::gateway_json, Unit::text,
+        "plain, or lossless: 64-bit integers, times and bytes are strings, as in protobuf's JSON; default: "
+        "plain, but gateway_origin needs a choice"},
     Option{"gateway_max_body", &H::gateway_max_body, Unit::bytes, "the gateway refuses a larger body", 1024},
     Option{"gateway_connections", &H::gateway_connections, Unit::count,
            "how many connections the gateway keeps open, event streams included", 1},
@@ -221,7 +225,7 @@ constexpr HubConfig::ms kLongest = std::chrono::hours(24 * 365);
 
 template <class T>
 Result<void> assign(T& target, Result<T> parsed) {
-  if (!parsed) return parsed.error();
+  if (!parsed.ok()) return parsed.error();
   target = std::move(*parsed);
   return {};
 }
@@ -262,6 +266,9 @@ struct Setter {
   Result<void> operator()(HubConfig::ms H::*m) const { return assign(config.*m, parse_duration(text())); }
   Result<void> operator()(std::uint32_t H::*m) const { return assign_count(config.*m, option.unit, text()); }
   Result<void> operator()(std::uint64_t H::*m) const { return assign_count(config.*m, option.unit, text()); }
+  Result<void> operator()(std::optional<std::uint32_t> H::*m) const {
+    return assign_count((config.*m).emplace(), option.unit, text());
+  }
 };
 
 struct Formatter {
@@ -283,6 +290,9 @@ struct Formatter {
   Texts operator()(HubConfig::ms H::*m) const { return {format_duration(config.*m)}; }
   Texts operator()(std::uint32_t H::*m) const { return count(config.*m); }
   Texts operator()(std::uint64_t H::*m) const { return count(config.*m); }
+  Texts operator()(std::optional<std::uint32_t> H::*m) const {
+    return config.*m ? count(*(config.*m)) : Texts();
+  }
 };
 
 bool is_choice(std::string_view choices, const std::string& word) {
@@ -338,6 +348,7 @@ struct Checker {
   }
   Result<void> operator()(std::uint32_t H::*m) const { return count(config.*m); }
   Result<void> operator()(std::uint64_t H::*m) const { return count(config.*m); }
+  Result<void> operator()(std::optional<std::uint32_t> H::*) const { return {}; }
 };
 
 }  // namespace

@@ -28,10 +28,11 @@ enum class Unit : std::uint8_t {
   flag
 };
 
-using Member = std::variant<std::string HubConfig::*, std::vector<std::string> HubConfig::*,
-                            double HubConfig::*, std::uint32_t HubConfig::*, std::uint64_t HubConfig::*,
-                            HubConfig::ms HubConfig::*, StrategyChoice HubConfig::*, bool HubConfig::*,
-                            std::string SecurityConfig::*, bool SecurityConfig::*>;
+using Member =
+    std::variant<std::string HubConfig::*, std::vector<std::string> HubConfig::*, double HubConfig::*,
+                 std::uint32_t HubConfig::*, std::uint64_t HubConfig::*, HubConfig::ms HubConfig::*,
+                 StrategyChoice HubConfig::*, bool HubConfig::*, std::optional<std::uint32_t> HubConfig::*,
+                 std::string SecurityConfig::*, bool SecurityConfig::*>;
 
 struct Option {
   std::string_view name;  ///< key in a file, and the flag without its dashes

@@ -14,7 +14,7 @@ namespace {
 
 template <class T>
 T value_of_option(const std::string& key, const Result<T>& parsed) {
-  if (!parsed) throw PluginOptions::Mistake(key + ": " + parsed.error().message);
+  if (!parsed.ok()) throw PluginOptions::Mistake(key + ": " + parsed.error().message);
   return *parsed;
 }
 

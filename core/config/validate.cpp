@@ -69,7 +69,7 @@ Found addresses(const HubConfig& c) {
 
 Found wildcard_has_advertise(const std::string& option, const std::string& bind,
                              const std::string& advertise_option, const std::string& advertise) {
-  if (bind.empty() || !advertise.empty() || !parse_endpoint(bind)->is_wildcard()) return {};
+  if (bind.empty() || !advertise.empty() || !parse_endpoint(bind).value().is_wildcard()) return {};
   return problem(option, "'" + bind + "' listens on every address, so " + advertise_option +
                              " must be set to the address that peers use");
 }
@@ -103,7 +103,7 @@ Found keys(const HubConfig& c) {
 Found exposure(const HubConfig& c) {
   if (!c.security.secret_key_file.empty() || c.security.insecure) return {};
   for (const auto& [option, text] : {std::pair{"listen", &c.listen}, {"pub_listen", &c.pub_listen}}) {
-    if (text->empty() || parse_endpoint(*text)->is_loopback()) continue;
+    if (text->empty() || parse_endpoint(*text).value().is_loopback()) continue;
     return problem(option,
                    "'" + *text +
                        "' can be reached from other machines: set secret_key_file, or insecure = true "
@@ -135,9 +135,14 @@ Found gateway(const HubConfig& c) {
                                  : problem("gateway_key", "needs gateway_certificate");
   if (const auto& tls = c.gateway_min_tls; tls != "1.0" && tls != "1.1" && tls != "1.2" && tls != "1.3")
     return problem("gateway_min_tls", expected("1.0, 1.1, 1.2 or 1.3", tls).message);
-  if (c.gateway_json != "plain" && c.gateway_json != "lossless")
+  if (!c.gateway_json.empty() && c.gateway_json != "plain" && c.gateway_json != "lossless")
     return problem("gateway_json", expected("plain or lossless", c.gateway_json).message);
   if (c.gateway.empty()) return {};
+  if (!c.gateway_origins.empty() && c.gateway_json.empty())
+    return problem(
+        "gateway_origin",
+        "a web page rounds integers above 2^53: set gateway_json = lossless, or gateway_json = plain "
+        "if the messages have no such numbers");
   const auto endpoint = parse_endpoint("tcp://" + c.gateway);
   if (!endpoint || c.gateway.find("://") != std::string::npos)
     return problem("gateway", expected("HOST:PORT", c.gateway).message);

@@ -61,10 +61,10 @@ Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& p
   } else if (out.children && out.children->keeps_notes()) {
     out.notes = out.children;
   } else if (out.children) {
-    log.warn(LogPart::hub,
-             "a restart forgets quarantined children and quorum votes: grant this role INSERT, UPDATE and "
-             "DELETE on "
-             "processhub_about, or set crash_file");
+    return Error{
+        ErrorCode::invalid,
+        "store: this role cannot store quarantined children and quorum votes: grant it INSERT, UPDATE "
+        "and DELETE on processhub_about, or set crash_file"};
   }
   auto registry = registry_file_of(config, parts, log, before);
   if (!registry) return registry.error();

@@ -11,7 +11,7 @@ void handle_stop(Worker& /*worker*/, Delivery& delivery) {
   if (durable != nullptr && !delivery.body.empty())
     if (const auto number = decode<std::uint64_t>(delivery.body)) durable->give_up_interrupted(*number);
   if (durable != nullptr) durable->was_told_to_stop = true;
-  running_code.turn->stop_self();
+  running_code.turn->erase_self();
   processhub::detail::answer(delivery, Result<void>());
 }
 

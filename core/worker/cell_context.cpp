@@ -219,21 +219,15 @@ void CellContext::unmonitor(MonitorId monitor) {
 
 void CellContext::subscribe(std::string_view pattern) {
   if (given_up() || follows()) return;
-  if (durable_) durable_->has_subscribed = true;
   if (const auto good = check_topic_pattern(pattern); !good)
     throw std::invalid_argument(good.error().message);
-  const bool warns = setup().entity &&
-                     services().concerns().is_first_warning("subscribes " + id().substr(0, id().find('/')));
+  const bool wants_reports = setup().worker_class->find(Missed::ph_name) != nullptr;
+  const bool is_first = durable_ && !std::exchange(durable_->has_subscribed, true);
+  if (is_first && wants_reports && setup().entity && recovered())
+    durable_->dormancy_report = DurableTurn::Report::owed;
   with_node([&](WorkerEvents& node) {
-    if (warns)
-      node.on_report(
-          protocol::LogLevel::warn,
-          "the entity '" + id() + "' subscribes to '" + std::string(pattern) +
-              "', but an entity misses publications while it is dormant or moves, also reliable ones: use "
-              "a durable subscription, [subscription.NAME]");
     node.on_event(protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_,
-                                                  std::string(pattern),
-                                                  setup().worker_class->find(Missed::ph_name) != nullptr});
+                                                  std::string(pattern), wants_reports});
   });
 }
 

@@ -31,9 +31,20 @@ void WorkerCell::finish() {
   if (ending() == nullptr && may_end()) end_with(protocol::WorkerExit::finished, {});
 }
 
+/// An entity has no state `failed` that could show the mistake, so its turn fails as by an exception.
 void WorkerCell::stop_self() {
-  if (!may_end() || (durable_ && !durable_->admit_stop())) return;
+  const bool is_erased = ending() != nullptr && ending()->exit == protocol::WorkerExit::erase_self;
+  if (is_erased || !may_end() || (durable_ && !durable_->admit_stop())) return;
+  if (durable_ && setup().entity)
+    return end_with(
+        protocol::WorkerExit::crashed,
+        "stop_self() does not erase a durable entity: call erase_self(), or finish() to make it dormant");
   end_with(protocol::WorkerExit::stop_self, {});
+}
+
+void WorkerCell::erase_self() {
+  if (!may_end() || (durable_ && !durable_->admit_erasure())) return;
+  end_with(protocol::WorkerExit::erase_self, {});
 }
 
 CallerInfo WorkerCell::caller() const {
@@ -80,12 +91,13 @@ bool WorkerCell::free_to_freeze() {
                                                                               : turn().owes_answers();
   };
   // A passive replica's requests are dropped, so no answer comes.
-  const bool free = (follows() || !expects_answers()) && changes_waiting.load() == 0 &&
-                    !activity_->is_exclusive() && !owes_answers();
+  const bool is_forced = is_asked_to_freeze() && freeze.is_forced;
+  const bool free = is_forced || ((follows() || !expects_answers()) && changes_waiting.load() == 0 &&
+                                  !activity_->is_exclusive() && !owes_answers());
   auto* link = existing_link();
   if (link == nullptr) return free;
   link->set_closed_for_freeze(free && is_asked_to_freeze());
-  return free && !link->has_posts();
+  return free && (is_forced || !link->has_posts());
 }
 
 bool WorkerCell::free_to_passivate() {

@@ -29,7 +29,8 @@ enum class Freeze : std::uint8_t { no, with_state, without_state };
 enum class MoveQuestion : std::uint8_t { none, now, before_the_freeze };
 struct FreezeOrder {
   std::atomic<Freeze> how{Freeze::no};
-  std::atomic<bool> hold{false};  ///< takes no messages while it waits to be frozen
+  std::atomic<bool> hold{false};       ///< takes no messages while it waits to be frozen
+  std::atomic<bool> is_forced{false};  ///< the freeze does not wait for what is open
   std::atomic<bool> was_cancelled{false};
   std::atomic<MoveQuestion> question{MoveQuestion::none};
 };
@@ -72,6 +73,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   // -- turn
   void finish() override;
   void stop_self() override;
+  void erase_self() override;
   CallerInfo caller() const override;
   StartReason start_reason() const { return start_reason_; }
   /// Builds the object from its first state, or from the state that passivation kept. User code.
@@ -151,7 +153,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool is_asked_to_freeze() const override {
     return freeze.how.load(std::memory_order_relaxed) != Freeze::no;
   }
-  /// By finish() or stop_self(). In on_stop it has been decided how the activation ends.
+  /// By finish(), stop_self() or erase_self(). In on_stop it has been decided how the activation ends.
   bool may_end() const { return !follows() && !(durable_ && durable_->closed()); }
 
   std::unique_ptr<Activity> activity_{};  // shard lock; it stays while the worker is running, or gone

@@ -132,6 +132,7 @@ void WorkerEngine::freeze(const protocol::effect::FreezeWorker& order) {
   auto& cell = **found;
   cell.freeze.how = order.save ? Freeze::with_state : Freeze::without_state;
   cell.freeze.hold = order.hold;
+  cell.freeze.is_forced = order.is_forced;
   cell.freeze.question = order.may_defer ? MoveQuestion::before_the_freeze : MoveQuestion::none;
   if (cell.state == CellState::idle) queue(shard, *found);
 }

@@ -77,19 +77,13 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   if (!state || !worker_class()->load || (follows() && worker_class()->has_table)) return;
   state_refused = true;
   const InPlace loading("load_state");
-  const processhub::detail::StateDoubts doubts([this](std::string_view name, const std::string& text) {
-    if (services().concerns().is_first_warning("loads " + worker_class()->type + ' ' + std::string(name)))
-      services().warn(describe() + ": " + text);
-  });
-  const auto shape = worker_class()->state_shape;
-  const auto fitted = is_stored ? state::fit_stored_list(*state, shape) : std::nullopt;
-  const auto& loaded = fitted ? *fitted : *state;
   {
     const processhub::detail::UsesTableStorage tables(stored_tables());
-    worker_class()->load(*worker_, loaded);
+    worker_class()->load(*worker_, *state);
   }
-  if (is_stored && shape != nullptr && durable_->has_unread_tables())
-    for (const auto table : state::dropped_tables(*state, loaded, shape)) durable_->drop_table(table);
+  if (const auto shape = worker_class()->state_shape;
+      is_stored && shape != nullptr && durable_->has_unread_tables())
+    for (const auto table : state::dropped_tables(*state, shape)) durable_->drop_table(table);
   if (stored_tables() != nullptr) durable_->on_tables_loaded();
   state_refused = false;
   // Saved at once, while the class still has the fields that the arrays in the record stand for.
@@ -269,8 +263,7 @@ void WorkerObject::run(const std::function<void()>& code) {
 
 /// What throws is undone by a crash. An end for good is not: the handler that asked for it would run again.
 void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason> reason) {
-  const bool for_good = setup().entity ? exit == protocol::WorkerExit::stop_self
-                                       : protocol::ends_child(exit, spec_record().spec.kind->restart);
+  const bool for_good = exit == protocol::WorkerExit::erase_self;
   if (for_good) durable_->end_child();
   if (!reason) return;
   try {

@@ -79,6 +79,7 @@ class WorkerTurn {
   TurnEnd answer_retries();
   Step run_sources(DurableTurn& durable);
   Step run_deferred();
+  Step report_dormancy(DurableTurn& durable);
   Step run_inbox(DurableTurn& durable);
   Step run_reminders(DurableTurn& durable);
   Step run_stored(HandlerRun& run);

@@ -48,7 +48,7 @@ std::optional<TurnEnd> WorkerTurn::begin_durable_turn(DurableTurn& durable) {
   if (opening == Opening::rejected)
     return cell_->end_with(WorkerExit::crashed, durable.rejection()), finish_turn();
   if (opening == Opening::only_retries) return answer_retries();
-  if (opening == Opening::had_ended) return end_activation({WorkerExit::stop_self}, false);
+  if (opening == Opening::had_ended) return end_activation({WorkerExit::erase_self}, false);
   if (opening == Opening::needless)
     return end_activation({.exit = WorkerExit::finished, .is_routine = true}, false);
   const bool calls_on_stop = opening == Opening::erased && cell_->ending() == nullptr &&
@@ -76,6 +76,7 @@ TurnEnd WorkerTurn::answer_retries() {
 WorkerTurn::Step WorkerTurn::run_sources(DurableTurn& durable) {
   auto step = run_deferred();
   if (step != Step::done || durable.full()) return step;
+  if (durable.dormancy_report != DurableTurn::Report::none) return report_dormancy(durable);
   if (cell_->activity()->is_exclusive() || durable.open_transaction() != nullptr) return run_batch();
   for (int offset = 0; offset < DurableTurn::kSources; ++offset) {
     const auto source = durable.source_at(offset);
@@ -89,6 +90,21 @@ WorkerTurn::Step WorkerTurn::run_sources(DurableTurn& durable) {
     durable.on_held_up(source, handled_ != before);
     break;
   }
+  return step;
+}
+
+/// The report is first in the mailbox, and the inbox and the reminders wait for it too.
+WorkerTurn::Step WorkerTurn::report_dormancy(DurableTurn& durable) {
+  if (std::exchange(durable.dormancy_report, DurableTurn::Report::queued) == DurableTurn::Report::owed) {
+    protocol::PostedMessage report;
+    report.message = Missed::ph_name;
+    report.shared =
+        std::make_shared<const TopicMessage>(TopicMessage{.body = encode(Missed{.reliable = true})});
+    cell_->turn().put_back(MailQueue(std::make_unique<MailItem>(MailItem{.work = std::move(report)})));
+  }
+  const auto before = handled_;
+  const auto step = run_batch();
+  if (handled_ != before) durable.dormancy_report = DurableTurn::Report::none;
   return step;
 }
 

@@ -77,9 +77,9 @@ set_tests_properties(checks/structure PROPERTIES PROCESSORS 2 TIMEOUT 180)
 set(include_root "${PROJECT_SOURCE_DIR}/core/include")
 add_test(NAME checks/compile_errors_name_their_cause
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
-add_test(NAME checks/level_5_rejects_unsafe_code
-  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/level_5.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
-set_tests_properties(checks/compile_errors_name_their_cause checks/level_5_rejects_unsafe_code
+add_test(NAME checks/unsafe_code_is_rejected
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/unsafe_code.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
+set_tests_properties(checks/compile_errors_name_their_cause checks/unsafe_code_is_rejected
   PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 COST 60)
 
 add_test(NAME checks/clang_finds_no_unqualified_call

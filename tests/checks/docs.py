@@ -57,7 +57,6 @@ def whole_pages(pages, work):
 def compiler(root, cxx, work):
     """Every page includes processhub.hpp, so to precompile it hides no missing include."""
     command = [*cached(cxx, root, work), "-std=c++23", "-Wall", "-Wextra", "-Werror", "-DMSGPACK_NO_BOOST",
-               "-DPROCESSHUB_API_LEVEL=5",
                "-fPIC", f"-I{root}/core/include"]
     return with_precompiled(command, work, "processhub/processhub.hpp")
 

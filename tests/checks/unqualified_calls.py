@@ -23,7 +23,7 @@ def main():
     source = "".join(f"#include <{header.relative_to(root)}>\n" for header in sorted(root.rglob("*.hpp")))
     tree = subprocess.run(
         ["clang++-22", "-std=c++20", "-fsyntax-only", "-fno-color-diagnostics", "-DMSGPACK_NO_BOOST",
-         "-DPROCESSHUB_API_LEVEL=5", f"-I{root}", "-Xclang", "-ast-dump",
+         f"-I{root}", "-Xclang", "-ast-dump",
          "-Xclang", "-ast-dump-filter=processhub", "-xc++", "-"],
         input=source + CONTROL, stdout=subprocess.PIPE, text=True, check=True).stdout
     names = {name for name in CALL_WITH_ARGUMENTS.findall(tree) if not FOUND_ON_PURPOSE.fullmatch(name)}

@@ -12,7 +12,7 @@ PAGES = {'Hub': 'hub', 'Client': 'client', 'Caller': 'caller', 'WorkerContext': 
          'Result': 'cpp-api#result', 'Future': 'cpp-api#future', 'TopicMessage': 'cpp-api#topicmessage'}
 CLASS = re.compile(rf'^(?:template .*\n)?(?:class|struct) (?:[A-Z_]+ )?({"|".join(PAGES)})\b[^;\n]*\{{$'
                    r'(?s:.*?)^\};', re.MULTILINE)
-FUNCTION = re.compile(r'^(?:  (?:template|requires) .*\n)*  \w[^(\n]*?(\w+)\(', re.MULTILINE)
+FUNCTION = re.compile(r'^(?:  (?:template|requires) .*\n)*  [\w[][^(\n]*?(\w+)\(', re.MULTILINE)
 
 
 def escaped(comment: re.Match[str]) -> str:

@@ -60,7 +60,8 @@ template <class T>
 Json field(const char* type, const T& value) {
   const auto shown = ph::hubctl::to_line(ph::json_to_show(ph::detail::encode_named_answer(value)).value());
   const auto sent = ph::decode<T>(ph::bytes_of(Json::parse(shown)));
-  return {{"type", type}, {"json", shown}, {"from_json", sent && ph::encode(*sent) == ph::encode(value)}};
+  return {
+      {"type", type}, {"json", shown}, {"from_json", sent.ok() && ph::encode(*sent) == ph::encode(value)}};
 }
 
 enum class Kind : std::uint8_t { cash, card };

@@ -72,7 +72,7 @@ class ProcessHub(ConanFile):
         copy(self, 'LICENSE', self.source_folder, f'{self.package_folder}/licenses')
 
     def package_info(self) -> None:
-        # The installed CMake files also set the API level, and have the target processhub::testing.
+        # The installed CMake files also have the target processhub::testing.
         self.cpp_info.set_property('cmake_find_mode', 'none')
         self.cpp_info.builddirs = ['lib/cmake/processhub']
         self.cpp_info.libs = ['processhub']

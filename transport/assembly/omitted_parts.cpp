@@ -24,6 +24,11 @@ Result<std::unique_ptr<store::Backend>> store::open_postgresql(const std::string
                                                                std::uint32_t /*format*/) {
   return check_postgresql(where, hub_id).error();
 }
+
+Result<std::unique_ptr<store::Snapshot>> store::snapshot_of_postgresql(const std::string& where,
+                                                                       const std::string& store_id) {
+  return check_postgresql(where, store_id).error();
+}
 #endif
 
 #ifdef PROCESSHUB_WITHOUT_GATEWAY

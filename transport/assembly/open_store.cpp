@@ -48,6 +48,18 @@ Result<std::string> check_store(const std::string& where, const std::string& hub
   return by_scheme(where, check_sqlite, check_postgresql, hub_id);
 }
 
+Result<runtime::UnreadableStates> check_stored_states(const std::string& where, const std::string& hub_id,
+                                                      const WorkerTypes& types) try {
+  const auto id = check_store(where, hub_id);
+  if (!id) return id.error();
+  if (id->empty()) return runtime::UnreadableStates();
+  const auto snapshot = by_scheme(where, snapshot_of_sqlite, snapshot_of_postgresql, *id);
+  if (!snapshot) return snapshot.error();
+  return runtime::find_unreadable_states(**snapshot, types);
+} catch (const std::exception& e) {
+  return {ErrorCode::system, std::string("store: its states cannot be read: ") + e.what()};
+}
+
 Result<std::shared_ptr<Store>> open_store(const std::string& where, const std::string& hub_id,
                                           StoreThread::Report report) {
   auto backend = by_scheme(where, open_sqlite, open_postgresql, hub_id, kLatestFormat);

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "core/runtime/admin/unreadable_states.hpp"
 #include "core/store/queue/store_thread.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
@@ -22,5 +23,9 @@ PROCESSHUB_API Result<void> check_crash_file(const std::string& path, const std:
 /// What open_store() would refuse, told without making or changing anything. Else the store's id; empty: it
 /// would be made.
 PROCESSHUB_API Result<std::string> check_store(const std::string& where, const std::string& hub_id);
+/// What the classes would refuse to load from this store. It changes nothing.
+PROCESSHUB_API Result<runtime::UnreadableStates> check_stored_states(const std::string& where,
+                                                                     const std::string& hub_id,
+                                                                     const WorkerTypes& types);
 
 }  // namespace processhub::store

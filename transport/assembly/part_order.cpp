@@ -45,12 +45,6 @@ milliseconds PartOrder::time_left() const {
   return milliseconds(arguments_.at("timeout_ms").get<milliseconds::rep>());
 }
 
-bool PartOrder::ask_otherwise(ErrorCode refused) {
-  if (refused != ErrorCode::invalid) return false;
-  arguments_.erase("after");
-  return arguments_.erase("limit") != 0;
-}
-
 bool PartOrder::go_on(const std::string& after) {
   const auto left = std::chrono::ceil<milliseconds>(deadline_ - steady_clock::now());
   arguments_["timeout_ms"] = std::max(left, milliseconds(1)).count();

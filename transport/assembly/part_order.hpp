@@ -62,6 +62,9 @@ class PageOrder {
   std::optional<std::string> after_{};
 };
 
+/// ROLLS_WITH_0_5: such a node has no verb `erase`, and its `stop` erases.
+inline bool lacks_erase(std::string_view refusal) { return refusal.contains("there is no verb 'erase'"); }
+
 /// Gives specs one by one, then nothing. A copy goes on by itself from the same place.
 using NextSpec = std::function<std::optional<Json>()>;
 
@@ -75,9 +78,6 @@ class PartOrder {
   Bytes next();
   /// The time that it gives the node.
   std::chrono::milliseconds time_left() const;
-  /// A node refused a part as a whole. True: it may be of a version that knows no parts, and is asked for
-  /// all.
-  bool ask_otherwise(ErrorCode refused);
   /// A part was answered, that of a stop perhaps with "after". False: it was the last.
   bool go_on(const std::string& after);
 

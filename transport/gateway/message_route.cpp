@@ -35,7 +35,7 @@ Result<ConfirmOptions> confirm_options_of(const Exchange& exchange) {
   for (const auto& [name, value] : exchange.connection.parameters()) {
     if (name == "reliable") {
       const auto reliable = config::parse_flag(exchange.connection.parameter("reliable"));
-      if (!reliable) return {ErrorCode::invalid, "reliable: " + reliable.error().message};
+      if (!reliable.ok()) return {ErrorCode::invalid, "reliable: " + reliable.error().message};
       options.reliable = *reliable;
     } else if (name == "timeout") {
       const auto timeout = parse_timeout(exchange.connection.parameter("timeout"));

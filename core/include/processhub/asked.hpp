@@ -51,7 +51,12 @@ class AskedState {
   AskedState(const AskedState&) = delete;
   AskedState& operator=(const AskedState&) = delete;
   ~AskedState() {
-    if (ready() && !heard_ && !answer()) detail::report_unheard(context_, answer().error());
+    if (!ready() || heard_) return;
+    if constexpr (IsReport<Answer>) {
+      if (!answer()) detail::report_unheard(context_, answer().error());
+    } else if (!answer().ok()) {
+      detail::report_unheard(context_, answer().error());
+    }
   }
 
   bool ready() const { return make_answer_ != nullptr; }

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "processhub/detail/api_level.hpp"
+#include "processhub/detail/lifetime_bound.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
@@ -22,13 +22,9 @@ enum class Restart : std::uint8_t {
 };
 
 enum class Executor : std::uint8_t {
-  pooled,     ///< shares the pool; handlers must not block
-  dedicated,  ///< a thread of its own; handlers may block
-// g++ 12 would warn at each existing switch that lacks this enumerator, so there it needs the macro.
-// find_package(processhub 0.3) defines it.
-#if defined(PROCESSHUB_EXECUTOR_PROCESS) || PROCESSHUB_DETAIL_LEVEL_5 || defined(__clang__) || __GNUC__ >= 13
+  pooled,                    ///< shares the pool; handlers must not block
+  dedicated,                 ///< a thread of its own; handlers may block
   process [[maybe_unused]],  ///< the same as `hosted = true`, which is how a hub reports it
-#endif
 };
 
 /// What an instance does in its redundancy group. A singleton is always active.
@@ -54,7 +50,7 @@ enum class RunReason : std::uint8_t {
 };
 
 enum class StopReason : std::uint8_t {
-  user,         ///< stop_child, or stop_self
+  user,         ///< it is stopped or erased, by a request or by itself
   move,         ///< it runs on another node from now on
   conflict,     ///< another instance won
   shutdown,     ///< the hub stops
@@ -105,7 +101,7 @@ struct ChildSpec {
   /// Id of the child that this one belongs to, which must exist. It may run anywhere, survives the move and
   /// the crash of its parent, and ends before that one does.
   std::string parent{};
-  bool crashes_with_parent = false;  ///< stopped when its parent crashes or loses its node
+  bool crashes_with_parent = false;  ///< stopped when its parent crashes or loses its node; not if durable
   bool quiet = false;  ///< its start is not logged, nor why it failed: whoever asked for it is told
   /// Its state outlives all nodes: an answer leaves when the store has what is behind it, and each call is
   /// handled once. Needs HubConfig::store, and a class with a state.
@@ -130,21 +126,19 @@ struct ChildInfo {
   std::vector<Instance> instances{};  ///< orphans are not instances
   std::string failure{};              ///< why it is failed; empty: it is not
 
-  const Instance* active() PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+  const Instance* active() const& PROCESSHUB_LIFETIMEBOUND {
     for (const auto& i : instances)
       if (i.role == Role::active && i.state == InstanceState::running) return &i;
     return nullptr;
   }
-#if PROCESSHUB_DETAIL_LEVEL_5
   void active() const&& = delete;  // the pointer would dangle: give the ChildInfo a name
-#endif
 };
 
 /// How a child is, as far as a node knows.
 enum class ChildState : std::uint8_t {
   running,  ///< its active instance runs
   absent,   ///< it lives and none runs just now: it moves, restarts, or waits for a node
-  failed,   ///< it crashed too often, or could not start
+  failed,   ///< it crashed too often, or could not start; a permanent child may be tried again
   gone,     ///< there is no such child (any more)
 };
 PROCESSHUB_API std::string_view to_string(ChildState);
@@ -181,11 +175,6 @@ struct StartOptions {
   bool ensure = false;
 };
 
-namespace detail {
-/// For default arguments: inside co_await, g++ 12 destroys the members of a `StartOptions{}` twice.
-inline StartOptions default_start_options() { return {}; }
-}  // namespace detail
-
 /// What the options say of a child that its spec leaves open.
 PROCESSHUB_API void apply(const StartOptions& options, ChildSpec& spec);
 
@@ -209,12 +198,10 @@ struct StartResult {
   std::optional<Error> failure{};        ///< of the call as a whole; told in a worker's ctx() only
 
   explicit operator bool() const { return status == CallStatus::ok; }
-  const ChildStarted* first() PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+  const ChildStarted* first() const& PROCESSHUB_LIFETIMEBOUND {
     return children.empty() ? nullptr : &children.front();
   }
-#if PROCESSHUB_DETAIL_LEVEL_5
-  void first() const&& = delete;  // the pointer would dangle: give the result a name
-#endif
+  void first() const&& = delete;                        // the pointer would dangle: give the result a name
   PROCESSHUB_API std::vector<std::string> ids() const;  ///< those that run
   PROCESSHUB_API std::vector<std::string> nodes()
       const;                                         ///< names of the nodes that run them, sorted, once each
@@ -238,12 +225,10 @@ struct StopResult {
   std::optional<Error> failure{};        ///< as in StartResult
 
   explicit operator bool() const { return status == CallStatus::ok; }
-  const ChildStopped* first() PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+  const ChildStopped* first() const& PROCESSHUB_LIFETIMEBOUND {
     return children.empty() ? nullptr : &children.front();
   }
-#if PROCESSHUB_DETAIL_LEVEL_5
   void first() const&& = delete;  // the pointer would dangle: give the result a name
-#endif
   PROCESSHUB_API std::vector<std::string> ids() const;
   PROCESSHUB_API std::vector<std::string> nodes() const;  ///< where they ran, sorted, once each
   PROCESSHUB_API std::vector<Error> errors() const;

@@ -41,9 +41,12 @@ class StepAwait final : private StepReader {
 
  private:
   using Value = typename ValueOf<T>::Type;
-  Result<void> read(const EncodedValue& value, const std::optional<StoredError>& error) override {
-    result_ = error ? Result<Value>(error->error()) : detail::decode_stored<Value>(value);
-    return error || result_ ? Result<void>() : result_.error();
+  Result<void> read(const EncodedValue& value) override {
+    result_ = detail::decode_stored<Value>(value);
+    return result_.ok() ? Result<void>() : result_.error();
+  }
+  void fail(Error error, ReadFlag is_read) override {
+    result_ = ResultAccess::watched<Value>(std::move(error), std::move(is_read));
   }
 
   StepLog* log_;
@@ -80,7 +83,7 @@ class Step {
 
 namespace detail {
 
-/// With PROCESSHUB_API_LEVEL=5, a run has this type, so that first_of() can reject it.
+/// A run has this type, so that first_of() can reject it.
 template <class T>
 struct RunStep : Step<T> {
   explicit RunStep(Step<T> begun) : Step<T>(std::move(begun)) {}

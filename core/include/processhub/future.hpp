@@ -140,7 +140,7 @@ class CallSink {
 
 /// A Future that was moved from is ready, with the error `invalid`.
 template <class T>
-class PROCESSHUB_NODISCARD Future {
+class [[nodiscard]] Future {
  public:
   Future() : state_(std::make_shared<detail::FutureState<T>>()) {}
   /// A future that is complete from the start.
@@ -199,9 +199,7 @@ class Promise {
   Future<T> future() const { return future_; }
   /// Both throw std::logic_error if this Promise was moved from.
   void complete(Result<T> value) const { state().complete(std::move(value)); }
-  PROCESSHUB_NODISCARD bool complete_quietly(Result<T>& value) const {
-    return state().complete_quietly(value);
-  }
+  [[nodiscard]] bool complete_quietly(Result<T>& value) const { return state().complete_quietly(value); }
 
  private:
   detail::FutureState<T>& state() const {

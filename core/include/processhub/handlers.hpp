@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "processhub/detail/contents.hpp"
-#include "processhub/detail/omitted_members.hpp"
 #include "processhub/detail/shape.hpp"
 #include "processhub/task.hpp"
 #include "processhub/worker_context.hpp"
@@ -92,7 +91,7 @@ struct HandlerMark {
 template <class R>
 void answer(Delivery& d, const R& result) {
   if constexpr (IsResult<R>::value)
-    if (!result && !d.reply) d.refused = detail::as_answer(result.error());
+    if (!result.ok() && !d.reply) d.refused = detail::as_answer(result.error());
   if (!d.reply) return;
   d.reply->finish(detail::answer_of(result, d.named_reply));
   d.reply = nullptr;
@@ -102,7 +101,7 @@ void answer(Delivery& d, const R& result) {
 template <class T>
 Result<void> check_as(std::string_view bytes) {
   const auto value = processhub::decode<T>(bytes);
-  return value ? Result<void>() : value.error();
+  return value.ok() ? Result<void>() : value.error();
 }
 
 inline void refuse(Delivery& d, const Error& why) {
@@ -291,8 +290,6 @@ class Handlers {
     static_assert(is_handler,
                   "a handler is R f(const M&), Result<R> f(const M&), void f(const M&), void f(const M&, "
                   "Reply<R>) or a coroutine Task<R> f(const M&)");
-    // The functions of Handler are registered, not one of this template: with a method alone as argument,
-    // g++ 12 takes those of classes of one name in two anonymous namespaces for the same.
     if constexpr (is_handler) {
       constexpr bool is_member = detail::may_be_member<W>(Method);
       static_assert(is_member, "this handler is a member of another class than that of its Handlers");
@@ -334,7 +331,6 @@ class Handlers {
       using View = typename detail::ViewIn<Returned>::Type;
       static_assert(detail::HasFields<View>, "a view is a struct with PROCESSHUB_FIELDS");
       view_ = {&detail::encode_view<W, Returned, Method>, &detail::shape_of<View>};
-      incomplete_.inspect<View>();
     }
     return *this;
   }
@@ -369,8 +365,6 @@ class Handlers {
                        Handler::kKind != replying &&
                            !detail::IsResult<std::remove_cvref_t<typename Handler::Answer>>::value});
     apply_class_marks(entries.back());
-    incomplete_.inspect<Message>();
-    incomplete_.inspect<Answer>();
   }
   void apply_class_marks(HandlerEntry& entry) const {
     if (entry.reentrant) return;
@@ -382,7 +376,6 @@ class Handlers {
   ViewEntry view_{};
   bool all_transactional_ = false;
   bool all_exclusive_ = false;
-  detail::IncompleteTypes incomplete_{};
 };
 
 }  // namespace processhub

@@ -221,7 +221,7 @@ inline constexpr bool kIsOneOf<E, std::variant<Events...>> = (std::is_same_v<E, 
 /// A hook that takes its event from the function's argument: `on("routes", [](const hook::ChildRunning& c) {
 /// … })`. Works for every event.
 template <class F>
-PROCESSHUB_NODISCARD Hook on(std::string id, F function, int priority = 100) {
+[[nodiscard]] Hook on(std::string id, F function, int priority = 100) {
   using Event = typename detail::HookArgument<F>::Type;
   Hook hook;
   hook.id = std::move(id);

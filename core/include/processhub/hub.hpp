@@ -1,5 +1,5 @@
-// Hub: one node of one cluster, in this program. Movable, owns its threads; the destructor stops it at once,
-// stop() gracefully. All members may be called from any thread, also from workers (but those that wait, such
+// Hub: one node of one cluster, in this program. Movable, owns its threads; the destructor calls
+// stop(). All members may be called from any thread, also from workers (but those that wait, such
 // as stop() and Future::get, fail there with `would_block`). A process that is forked from this one has no
 // hub: there every member answers at once, with `stopped` or with nothing, and the process may start a hub or
 // connect a client of its own. After a Hub was moved from, its members report `stopped`, or throw
@@ -122,22 +122,28 @@ class PROCESSHUB_API Hub {
   /// Where the HTTP gateway listens, such as "http://127.0.0.1:8080"; empty without the option `gateway`.
   std::string gateway_url() const;
   /// True once this node has exchanged snapshots with its seeds, or found itself alone.
-  PROCESSHUB_NODISCARD bool wait_joined(std::chrono::milliseconds timeout) const;
+  [[nodiscard]] bool wait_joined(std::chrono::milliseconds timeout) const;
 
-  Future<StartResult> start_children(std::vector<ChildSpec> specs,
-                                     StartOptions options = detail::default_start_options());
-  Future<StartResult> start_child(ChildSpec spec, StartOptions options = detail::default_start_options());
+  Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options = {});
+  Future<StartResult> start_child(ChildSpec spec, StartOptions options = {});
+  /// Stops and removes ordinary children with their descendants. A stop never erases stored state: a durable
+  /// child, entity or workflow, and each ancestor of one, gets `refused` and keeps running with its family.
   Future<StopResult> stop_children(std::vector<std::string> ids, StopOptions options = {});
   Future<StopResult> stop_child(std::string id, StopOptions options = {});
   Future<StopResult> stop_by_prefix(std::string prefix, StopOptions options = {});
   Future<StopResult> stop_by_tag(std::string tag, StopOptions options = {});
   /// All that belong to this child, which stays.
   Future<StopResult> stop_children_of(std::string parent, StopOptions options = {});
+  /// Stops these children with their descendants, or these entities, and erases what the store has of them.
+  ///
+  /// Errors, for each child: `no_such_child`, `timeout` (retry by id until it is `no_such_child`), `moved`.
+  Future<StopResult> erase_children(std::vector<std::string> ids, StopOptions options = {});
+  Future<StopResult> erase_child(std::string id, StopOptions options = {});
+  Future<StopResult> erase_children_of(std::string parent, StopOptions options = {});
   /// "They run", whoever started them: starts what does not live, and waits for what does. An error, which
   /// names the child, unless all of them run.
-  Future<StartResult> ensure_children(std::vector<ChildSpec> specs,
-                                      StartOptions options = detail::default_start_options());
-  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = detail::default_start_options());
+  Future<StartResult> ensure_children(std::vector<ChildSpec> specs, StartOptions options = {});
+  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = {});
   /// Moves a child to the node of this name; done when it runs there. The wish stays with the child as long
   /// as that node may own it; after that the distribution decides again.
   Future<void> migrate(std::string id, std::string node,
@@ -164,7 +170,7 @@ class PROCESSHUB_API Hub {
   Future<void> forget(std::string node);
 
   // Registry: never waits for the loop.
-  detail::Found<ChildInfo> lookup(std::string_view id) PROCESSHUB_DETAIL_CONST { return find_child(id); }
+  detail::Found<ChildInfo> lookup(std::string_view id) const { return find_child(id); }
   std::optional<WorkerRef> active_of(std::string_view id) const;
   std::vector<Instance> instances(std::string_view id) const;
   std::vector<ChildInfo> list(Scope scope = Scope::global) const;  ///< sorted by id
@@ -323,6 +329,9 @@ class PROCESSHUB_API Hub {
   /// Leaves the cluster: drains, says LEAVE, stops the workers. Returns when done, and when the waiting
   /// hooks, events and publications have been handled, or a few seconds after drain_timeout.
   Result<void> stop();
+  /// Ends this node at once, as a crash would: no child is handed over, and the other nodes take them over
+  /// without their states. Afterwards the Hub is like one that was moved from, so no other thread may use it.
+  void abandon();
   /// Blocks until SIGTERM or SIGINT, whichever thread gets it, then stop(). Not beside a handler of the
   /// program's own for them: on another thread that one may get the signal instead.
   void wait_for_signal();

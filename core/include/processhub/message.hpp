@@ -261,7 +261,6 @@ Result<T> decode_state(std::string_view bytes) {
   return processhub::decode<T>(bytes);
 }
 
-#if PROCESSHUB_DETAIL_LEVEL_5
 /// For a temporary text: the Result keeps the bytes that the `string_view` fields of its value point into.
 template <detail::HasViews T, std::same_as<Bytes> Temporary>
 Result<T> decode(Temporary&& bytes) {
@@ -272,7 +271,6 @@ Result<T> decode_state(Temporary&& bytes) {
   const detail::ReadsState skips_unknown_names;
   return detail::decode_owned<T>(bytes);
 }
-#endif
 
 }  // namespace processhub
 
@@ -284,6 +282,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
   struct pack<T, std::enable_if_t<processhub::detail::HasFields<T>>> {
     template <class Stream>
     msgpack::packer<Stream>& operator()(msgpack::packer<Stream>& out, const T& value) const {
+      processhub::detail::reject_omitted_members<T>();
       processhub::detail::fields_of(value)([&](const auto&... field) {
         out.pack_array(static_cast<std::uint32_t>(sizeof...(field)));
         [[maybe_unused]] auto put = [&](const auto& f) {
@@ -299,6 +298,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
   struct convert<T, std::enable_if_t<processhub::detail::HasFields<T>>> {
     using ByFields = void;
     const msgpack::object& operator()(const msgpack::object& from, T& value) const {
+      processhub::detail::reject_omitted_members<T>();
       if (from.type == msgpack::type::ARRAY) {
         from_array(from, value);
       } else if (from.type == msgpack::type::MAP) {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "processhub/detail/api_level.hpp"
+#include "processhub/detail/lifetime_bound.hpp"
 #include "processhub/export.hpp"
 #include "processhub/ids.hpp"
 
@@ -52,14 +52,12 @@ struct PROCESSHUB_API Metrics {
   std::string fullest{};  ///< the child with the most messages in its mailbox; empty: no message waits
 
   /// Null if there is none of this name.
-  const Metric* find(std::string_view name) PROCESSHUB_DETAIL_CONST PROCESSHUB_LIFETIMEBOUND {
+  const Metric* find(std::string_view name) const& PROCESSHUB_LIFETIMEBOUND {
     for (const auto& metric : all)
       if (metric.name == name) return &metric;
     return nullptr;
   }
-#if PROCESSHUB_DETAIL_LEVEL_5
   void find(std::string_view) const&& = delete;  // the pointer would dangle: give the Metrics a name
-#endif
   /// The value of the series with exactly these labels, 0 if there is none.
   double value(std::string_view name, const MetricSeries::Labels& labels = {}) const;
 };

@@ -30,12 +30,12 @@ class WorkerHandle {
 
   /// Never blocks. False, and `action` never runs: the worker has ended, is being moved, or has mailbox_limit
   /// functions waiting. A crash or a stop drops those that wait; a move with state runs them first.
-  PROCESSHUB_NODISCARD bool post(std::function<void()> action) const {
+  [[nodiscard]] bool post(std::function<void()> action) const {
     return link_ && action && link_->post(std::move(action));
   }
   /// The same for a function that returns a Task, which is spawned.
   template <detail::ReturnsTask F>
-  PROCESSHUB_NODISCARD bool post(F action) const {
+  [[nodiscard]] bool post(F action) const {
     return post(detail::spawning(std::move(action)));
   }
   bool ended() const { return !link_ || link_->ended(); }

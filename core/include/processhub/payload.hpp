@@ -12,7 +12,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "processhub/detail/api_level.hpp"
+#include "processhub/detail/lifetime_bound.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
 
@@ -30,15 +30,11 @@
     return [&](auto&& ph_use) -> decltype(auto) { return ph_use(__VA_ARGS__); }; \
   }
 
-#if PROCESSHUB_DETAIL_LEVEL_5
 #define PROCESSHUB_DETAIL_CHECK_FIELDS(names) \
   static_assert(::processhub::detail::repeated_names(names) == 0, "a field is listed twice");
-#else
-#define PROCESSHUB_DETAIL_CHECK_FIELDS(names)
-#endif
 
-/// Beside PROCESSHUB_FIELDS: the members that are not sent on purpose. A node warns of any other member that
-/// the list of fields omits.
+/// Beside PROCESSHUB_FIELDS: the members that are not sent on purpose. The compiler rejects any other
+/// member that the list of fields omits.
 #define PROCESSHUB_OMITTED(...)                                                  \
   auto ph_omitted() const {                                                      \
     return [&](auto&& ph_use) -> decltype(auto) { return ph_use(__VA_ARGS__); }; \
@@ -278,11 +274,9 @@ struct Renamed {
 template <class T>
 constexpr std::string_view message_name() {
   if constexpr (requires { std::string_view(T::ph_name); }) {
-#if PROCESSHUB_DETAIL_LEVEL_5
     static_assert(!detail::inherits_name<T>(),
                   "this message inherits ph_name, and would be handled as its base: give it a ph_name of its "
                   "own. To keep the wire name, write `static constexpr auto ph_name = Base::ph_name;`");
-#endif
     return T::ph_name;
   } else if constexpr (requires { ph_namespace(static_cast<const T*>(nullptr)); }) {
     return std::string_view(detail::NameInNamespace<T>::chars.data(),

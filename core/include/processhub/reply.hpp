@@ -37,7 +37,7 @@ Result<Bytes> answer_of(const R& value, bool named) {
   if constexpr (!IsResult<R>::value) {
     return ResultAccess::of(
         [&] { return named ? detail::encode_named_answer(value) : processhub::encode(value); });
-  } else if (!value) {
+  } else if (!value.ok()) {
     return detail::as_answer(value.error());
   } else if constexpr (std::is_void_v<typename R::value_type>) {
     return Bytes("\xc0", 1);  // msgpack nil

@@ -11,8 +11,9 @@
 #include <utility>
 #include <variant>
 
-#include "processhub/detail/api_level.hpp"
 #include "processhub/detail/kept_bytes.hpp"
+#include "processhub/detail/lifetime_bound.hpp"
+#include "processhub/detail/read_flag.hpp"
 #include "processhub/export.hpp"
 #include "processhub/fwd.hpp"
 
@@ -98,6 +99,21 @@ namespace detail {
 struct ResultAccess;
 struct NoBytes {};
 
+/// The error in a Result.
+class Failure {
+ public:
+  explicit Failure(Error error, ReadFlag is_read = {})
+      : error_(std::move(error)), is_read_(std::move(is_read)) {}
+  const Error& read() const {
+    is_read_.set();
+    return error_;
+  }
+
+ private:
+  Error error_;
+  ReadFlag is_read_;
+};
+
 /// A T could contain a string_view. Its fields are not inspected, because they may be incomplete here.
 template <class T>
 inline constexpr bool kMayBorrow =
@@ -129,9 +145,9 @@ concept ConvertsToValue =
 /// A value or an Error. If the value was decoded from an answer or a publication, its `string_view` fields
 /// are valid as long as the Result, or a copy of it, exists.
 ///
-/// With PROCESSHUB_API_LEVEL=5, a temporary Result returns its value or error, and no reference into itself.
+/// A temporary Result returns its value or error, and no reference into itself.
 template <class T>
-class PROCESSHUB_NODISCARD Result {
+class [[nodiscard]] Result {
  public:
   using value_type = T;
 
@@ -142,7 +158,6 @@ class PROCESSHUB_NODISCARD Result {
   Result(ErrorCode code, std::string message)
       : state_(std::in_place_index<1>, Error{code, std::move(message)}) {}
 
-#if PROCESSHUB_DETAIL_LEVEL_5
   template <detail::ConvertsToValue<T> U>
   // NOLINTNEXTLINE(google-explicit-constructor,bugprone-forwarding-reference-overload): `return "ok";`
   Result(U&& value) : state_(std::in_place_index<0>, std::forward<U>(value)) {}
@@ -154,7 +169,12 @@ class PROCESSHUB_NODISCARD Result {
   }
   /// True if `*` and `->` give the outcome of each child, whether or not all went well.
   bool has_report() const requires detail::IsReport<T> { return has_value(); }
-  explicit operator bool() const& { return ok(); }
+  explicit operator bool() const& requires(!std::is_same_v<T, bool>) { return ok(); }
+  [[gnu::unavailable(
+      "a Result<bool> is no condition: write ok() for its success, or value() for its bool")]] explicit
+  operator bool() const& requires std::is_same_v<T, bool>;
+  /// States that a failure does not matter here. A workflow needs this to continue after a cancelled step.
+  void ignore() const { static_cast<void>(has_value()); }
 
   T& value() & {
     if constexpr (detail::IsReport<T>)
@@ -183,34 +203,26 @@ class PROCESSHUB_NODISCARD Result {
     return failure();
   }
   Error error() const&& { return error(); }
-#else
-  bool ok() const { return has_value(); }
-  explicit operator bool() const { return ok(); }
-
-  T& value() PROCESSHUB_LIFETIMEBOUND { return checked(); }
-  const T& value() const PROCESSHUB_LIFETIMEBOUND { return const_cast<Result*>(this)->checked(); }
-  T& operator*() PROCESSHUB_LIFETIMEBOUND { return checked(); }
-  const T& operator*() const PROCESSHUB_LIFETIMEBOUND { return const_cast<Result*>(this)->checked(); }
-  T* operator->() PROCESSHUB_LIFETIMEBOUND { return &checked(); }
-  const T* operator->() const PROCESSHUB_LIFETIMEBOUND { return &const_cast<Result*>(this)->checked(); }
-
-  const Error& error() const PROCESSHUB_LIFETIMEBOUND { return failure(); }
-#endif
 
  private:
   friend struct detail::ResultAccess;
 
   template <class Maker>
   Result(std::in_place_t, Maker maker) : state_(std::in_place_index<0>, maker) {}
+  explicit Result(detail::Failure failure) : state_(std::move(failure)) {}
 
-  bool has_value() const { return state_.index() == 0; }
+  bool has_value() const {
+    if (state_.index() == 0) return true;
+    std::get_if<1>(&state_)->read();
+    return false;
+  }
   T& checked() {
-    if (!has_value()) throw_failure(*std::get_if<1>(&state_));
+    if (!has_value()) throw_failure(failure());
     return *std::get_if<0>(&state_);
   }
   const Error& failure() const {
     if (has_value()) throw std::logic_error("processhub::Result: error() was called on a successful result");
-    return *std::get_if<1>(&state_);
+    return std::get_if<1>(&state_)->read();
   }
   template <class Value>
   static Value&& detached(Value&& value) {
@@ -225,40 +237,45 @@ class PROCESSHUB_NODISCARD Result {
     throw std::logic_error("processhub::Result: value() was called on a failed result: " + error.message);
   }
   using Kept = std::conditional_t<detail::kMayBorrow<T>, detail::KeptBytes, detail::NoBytes>;
-  std::variant<T, Error> state_;
+  std::variant<T, detail::Failure> state_;
   [[no_unique_address]] Kept kept_{};  ///< what the value points into
 };
 
 /// Success without a value, or an Error.
 template <>
-class PROCESSHUB_NODISCARD Result<void> {
+class [[nodiscard]] Result<void> {
  public:
   using value_type = void;
 
   Result() = default;
   // NOLINTNEXTLINE(google-explicit-constructor)
-  Result(Error error) : error_(std::move(error)) {}
-  Result(ErrorCode code, std::string message) : error_(Error{code, std::move(message)}) {}
+  Result(Error error) : failure_(std::in_place, std::move(error)) {}
+  Result(ErrorCode code, std::string message) : Result(Error{code, std::move(message)}) {}
 
-  bool ok() const { return !error_; }
+  bool ok() const {
+    if (!failure_) return true;
+    failure_->read();
+    return false;
+  }
   explicit operator bool() const { return ok(); }
+  /// As Result<T>::ignore().
+  void ignore() const { static_cast<void>(ok()); }
   /// Throws std::logic_error for an error, as Result<T>::value() does.
   void value() const {
-    if (error_) throw std::logic_error("processhub::Result: value() of a failure: " + error_->message);
+    if (!ok()) throw std::logic_error("processhub::Result: value() of a failure: " + failure().message);
   }
-#if PROCESSHUB_DETAIL_LEVEL_5
   const Error& error() const& { return failure(); }
   Error error() const&& { return failure(); }
-#else
-  const Error& error() const PROCESSHUB_LIFETIMEBOUND { return failure(); }
-#endif
 
  private:
+  friend struct detail::ResultAccess;
+
+  explicit Result(detail::Failure failure) : failure_(std::move(failure)) {}
   const Error& failure() const {
     if (ok()) throw std::logic_error("processhub::Result: error() was called on a successful result");
-    return *error_;
+    return failure_->read();
   }
-  std::optional<Error> error_{};
+  std::optional<detail::Failure> failure_{};
 };
 
 }  // namespace processhub

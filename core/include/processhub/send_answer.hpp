@@ -63,12 +63,11 @@ struct SendAnswer {
   /// handled. `no_reply`: it was handled, and the answer is no R. Its `string_view` fields are as in
   /// TopicMessage::as().
   template <class R = void>
-  Result<R> result() PROCESSHUB_DETAIL_CONST {
+  Result<R> result() const {
     if (error) return error->error();
     const detail::ReadsState any_version;
-    auto decoded = PROCESSHUB_DETAIL_LEVEL_5 ? detail::decode_owned<R>(value.packed())
-                                             : processhub::decode<R>(value.packed());
-    if (decoded) return decoded;
+    auto decoded = detail::decode_owned<R>(value.packed());
+    if (decoded.ok()) return decoded;
     return {ErrorCode::no_reply,
             "the message was handled, but its answer has an unexpected type: " + decoded.error().message};
   }

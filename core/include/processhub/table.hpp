@@ -88,11 +88,12 @@ class Table {
   /// Calls change(V&) on the entry, which is V{} if there was none.
   template <class Change>
   void update(const K& key, Change&& change) {
-#if PROCESSHUB_DETAIL_LEVEL_5
     static_assert(!detail::TakesCopy<Change, V> && !detail::OnlyReads<Change, V>,
                   "the function of update() changes a copy, and what it returns is ignored: take a V&");
+    static_assert(
+        std::is_void_v<std::invoke_result_t<Change, V&>> || detail::ReturnsTask<Change, V&>,
+        "what the function of update() returns is ignored: assign to its argument, and return nothing");
     detail::reject_task<Change, V&>();
-#endif
     const auto entry = entries_.try_emplace(key).first;
     note(entry);
     std::forward<Change>(change)(entry->second);
@@ -198,7 +199,8 @@ class Table {
     place_ = storage.read(number, [&](std::string_view stored_key, std::string_view stored_value) {
       auto key = processhub::decode_state<K>(stored_key);
       auto value = processhub::decode_state<V>(stored_value);
-      if (!key || !value) throw std::invalid_argument((key ? value.error() : key.error()).message);
+      if (!key.ok() || !value.ok())
+        throw std::invalid_argument((key.ok() ? value.error() : key.error()).message);
       if (!load_row(*newer, stored_key, stored_value, std::move(*key), std::move(*value)))
         must_be_rewritten = true;
     });

@@ -115,15 +115,6 @@ WorkerOperation<T> as_operation(const Future<T>& future) {
       *link, [&](WorkerCompletion<T> done) { future.then(std::move(done)); }, std::nullopt);
 }
 
-/// Awaits a Task that has a name, which g++ 12 would otherwise try to copy.
-template <class T>
-struct NamedTaskAwait {
-  const T& task;
-  bool await_ready() const { return task.await_ready(); }
-  auto await_suspend(std::coroutine_handle<> awaiting) const noexcept { return task.await_suspend(awaiting); }
-  auto await_resume() const { return task.await_resume(); }
-};
-
 /// What a Task's promise does whatever its type.
 struct TaskPromiseBase {
   struct Final {
@@ -143,8 +134,6 @@ struct TaskPromiseBase {
     reject_stored_borrowing<std::is_lvalue_reference_v<A> && kIsBorrowing<std::remove_cvref_t<A>>>();
     if constexpr (requires { detail::as_operation(awaitable); })
       return detail::as_operation(awaitable);
-    else if constexpr (std::is_lvalue_reference_v<A> && kIsTask<std::remove_cvref_t<A>>)
-      return NamedTaskAwait<std::remove_cvref_t<A>>{awaitable};
     else if constexpr (ForeignAwaitable<A>)
       return ForeignAwait<A>(std::forward<A>(awaitable));
     else if constexpr (InTurnAwaitable<A>)
@@ -256,7 +245,7 @@ Task<> await_keeping([[maybe_unused]] std::shared_ptr<const void> kept, Task<T> 
   const auto running = std::move(task);  // a local, so that it is destroyed before `kept`
   if constexpr (HasError<T>) {
     const auto result = co_await running;
-    if (!result) detail::report_in_turn(result.error());
+    if (!result.ok()) detail::report_in_turn(result.error());
   } else {
     static_cast<void>(co_await running);
   }

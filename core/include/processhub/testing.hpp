@@ -160,6 +160,7 @@ class PROCESSHUB_API Cluster {
   // -- what a program does with a Hub; each steps time until it is answered
   Result<StartResult> start(std::string_view node, std::vector<ChildSpec> specs, StartOptions options = {});
   Result<StopResult> stop(std::string_view node, std::vector<std::string> ids, StopOptions options = {});
+  Result<StopResult> erase(std::string_view node, std::vector<std::string> ids, StopOptions options = {});
   Result<void> update_metadata(std::string_view node, const std::string& id, Metadata metadata);
   Result<void> restart_child(std::string_view node, const std::string& id);
   /// The node that is asked, the child, and where it shall run.
@@ -190,6 +191,8 @@ class PROCESSHUB_API Cluster {
                                    StartOptions options = {});
   Pending<StopResult> begin_stop(std::string_view node, std::vector<std::string> ids,
                                  StopOptions options = {});
+  Pending<StopResult> begin_erase(std::string_view node, std::vector<std::string> ids,
+                                  StopOptions options = {});
   Pending<bool> begin_leave(std::string_view node);  ///< true when it has left
   template <class R = detail::DeducedAnswer, class M>
   Pending<detail::AnswerTo<R, M>> begin_call(std::string_view node, std::string_view id, const M& message,
@@ -274,7 +277,7 @@ class PROCESSHUB_API Cluster {
   // -- what one node knows
   std::vector<NodeInfo> nodes(std::string_view seen_by) const;        ///< all it has met, itself included
   std::vector<std::string> up_nodes(std::string_view seen_by) const;  ///< names of those it believes up
-  detail::Found<ChildInfo> lookup(std::string_view seen_by, const std::string& id) PROCESSHUB_DETAIL_CONST {
+  detail::Found<ChildInfo> lookup(std::string_view seen_by, const std::string& id) const {
     return find_child(seen_by, id);
   }
   std::vector<ChildInfo> list(std::string_view seen_by) const;  ///< sorted by id
@@ -329,6 +332,8 @@ class PROCESSHUB_API Cluster {
                               Bytes body, const ConfirmOptions& options, detail::LabelledBody labelled);
   void wait(const std::function<bool()>& ready, Duration timeout);
   Error unanswered(std::string_view what, std::string_view node) const;
+  Pending<StopResult> begin_end(std::string_view node, std::vector<std::string> ids, StopOptions options,
+                                bool erases);
   std::optional<ChildInfo> find_child(std::string_view seen_by, const std::string& id) const;
   Worker* instance(std::string_view id, std::string_view node) const;
 

@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "processhub/detail/api_level.hpp"
+#include "processhub/detail/lifetime_bound.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
 
@@ -26,11 +26,9 @@ class To {
   static const To all;
   /// The one on the node of this name; an error if it has none.
   static constexpr To node(std::string_view name PROCESSHUB_LIFETIMEBOUND) { return To(Which::node, name); }
-#if PROCESSHUB_DETAIL_LEVEL_5
   template <class Text>
   requires std::is_same_v<std::remove_const_t<Text>, std::string>
   static To node(Text&&) = delete;  // the name would dangle: keep it in a variable
-#endif
 
   constexpr Which which() const { return which_; }
   constexpr std::string_view name() const { return name_; }
@@ -53,13 +51,5 @@ struct InstanceAnswer {
 };
 template <class R>
 using InstanceAnswers = std::vector<InstanceAnswer<R>>;
-
-namespace detail {
-/// If this is inlined, g++ 12 falsely warns at -O2 that the absent value is uninitialized.
-template <class R>
-[[gnu::noinline]] InstanceAnswer<R> unasked(NodeId node) {
-  return {node, Error{ErrorCode::unknown, "the request has not been made yet"}};
-}
-}  // namespace detail
 
 }  // namespace processhub

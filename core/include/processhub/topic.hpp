@@ -47,13 +47,13 @@ struct TopicMessage {
   std::uint64_t order = 0;  ///< counts what this node published under any topic; reliable ones separately
 
   /// Errors: no_such_message, if it is of another type or does not fit it. The `string_view` fields of M
-  /// point into `body`; with PROCESSHUB_API_LEVEL=5, into the Result.
+  /// point into the Result.
   template <class M>
-  Result<M> as() PROCESSHUB_DETAIL_CONST {
+  Result<M> as() const {
     if (message != message_name<M>())
       return {ErrorCode::no_such_message,
               "'" + message + "' is not a '" + std::string(message_name<M>()) + "'"};
-    return PROCESSHUB_DETAIL_LEVEL_5 ? detail::decode_owned<M>(body) : processhub::decode<M>(body);
+    return detail::decode_owned<M>(body);
   }
 };
 
@@ -123,9 +123,9 @@ using SubscriptionId = std::uint64_t;
 
 /// Any text as one token of a topic or pattern: `"chirps." + escape_topic_part("ada@example.org")` is
 /// "chirps.ada@example%2Eorg". Different texts give different tokens, in every version.
-PROCESSHUB_NODISCARD PROCESSHUB_API std::string escape_topic_part(std::string_view text);
+[[nodiscard]] PROCESSHUB_API std::string escape_topic_part(std::string_view text);
 /// The text that escape_topic_part() has made this token from.
-PROCESSHUB_NODISCARD PROCESSHUB_API std::string unescape_topic_part(std::string_view part);
+[[nodiscard]] PROCESSHUB_API std::string unescape_topic_part(std::string_view part);
 
 /// Tokens without spaces, `*` and `>`; none is empty, 255 bytes at most.
 PROCESSHUB_API Result<void> check_topic(std::string_view topic);

@@ -36,7 +36,7 @@ struct PROCESSHUB_API Trace {
   /// A new one, with random numbers.
   static Trace start();
   /// The same request, another caller.
-  PROCESSHUB_NODISCARD Trace next() const;
+  [[nodiscard]] Trace next() const;
   /// From the header `traceparent`, "00-<32 hex digits>-<16>-<2>"; later versions may be longer. Errors:
   /// invalid.
   static Result<Trace> parse(std::string_view traceparent);
@@ -44,7 +44,7 @@ struct PROCESSHUB_API Trace {
   std::string str() const;
   /// The same trace with the header `tracestate`. Malformed entries are dropped, and so are those beyond 512
   /// bytes.
-  PROCESSHUB_NODISCARD Trace with_state(std::string_view tracestate) const;
+  [[nodiscard]] Trace with_state(std::string_view tracestate) const;
   /// As such a header; empty if there is none. A process remembers the latest 16,384 different ones.
   std::string state() const;
 };
@@ -72,7 +72,7 @@ PROCESSHUB_API const Trace& present_trace();
 /// What this thread calls and casts while the scope lives carries this trace; with none, none.
 class PROCESSHUB_API TraceScope {
  public:
-  PROCESSHUB_NODISCARD explicit TraceScope(const Trace& trace);
+  [[nodiscard]] explicit TraceScope(const Trace& trace);
   TraceScope(const TraceScope&) = delete;
   TraceScope& operator=(const TraceScope&) = delete;
   ~TraceScope();

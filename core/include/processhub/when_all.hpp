@@ -37,7 +37,7 @@ using AwaitValue = std::conditional_t<std::is_void_v<AwaitResult<A>>, std::monos
 
 template <class A>
 Task<AwaitValue<A>> await_value(A& awaitable) {
-  // g++ 12 would copy an awaiter that has a name.
+  // An awaiter may be usable only once, as an rvalue.
   constexpr bool is_awaiter = requires { awaitable.await_ready(); };
   using Operand = std::conditional_t<is_awaiter || kIsBorrowing<A>, A&&, A&>;
   if constexpr (std::is_void_v<AwaitResult<A>>) {

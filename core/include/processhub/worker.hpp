@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -38,10 +39,9 @@ struct WorkerClass {
   /// known.
   std::function<Result<void>(const Bytes& args)> check_args{};
   std::function<Result<void>(std::string_view state, detail::UnknownName)> check_state{};
-  bool (*may_defer_moves)(const Worker&) = nullptr;        ///< it may override may_move; null: no
-  std::vector<detail::IncompleteType> incomplete_types{};  ///< among its messages, answers, args and state
-  std::optional<EntityOptions> entity{};                   ///< it is an entity type
-  bool has_table = false;                                  ///< in its state
+  bool (*may_defer_moves)(const Worker&) = nullptr;  ///< it may override may_move; null: no
+  std::optional<EntityOptions> entity{};             ///< it is an entity type
+  bool has_table = false;                            ///< in its state
   bool needs_host = false;  ///< set by the hub: the class exists only in the host of host_command
   detail::ShapeOf state_shape = nullptr;  ///< null: not known
   /// Sets the state of a running worker back to what `record` has returned. Null: it cannot.
@@ -228,7 +228,7 @@ class PROCESSHUB_API WorkerTypes {
     static_assert(is_worker, "a worker class derives from processhub::Worker");
     WorkerClass c;
     if constexpr (is_worker) {
-      static_assert(!PROCESSHUB_DETAIL_LEVEL_5 || detail::OverridesAsDeclared<W>,
+      static_assert(detail::OverridesAsDeclared<W>,
                     "a function of this worker is never called, because it overrides nothing: write "
                     "on_start(StartReason), on_stop(StopReason), on_role(Role) or may_move() const");
       typename detail::HandlersOf<W>::Type handlers;
@@ -243,9 +243,8 @@ class PROCESSHUB_API WorkerTypes {
       c.raw = handlers.raw();
       c.view = handlers.view_;
       c.may_defer_moves = &detail::may_override_may_move<W>;
-      set_factory<W>(c, std::move(factory), handlers.incomplete_);
-      set_state<W>(c, handlers.incomplete_);
-      c.incomplete_types = handlers.incomplete_.take();
+      set_factory<W>(c, std::move(factory));
+      set_state<W>(c);
     }
     return c;
   }
@@ -280,7 +279,7 @@ class PROCESSHUB_API WorkerTypes {
     }
   }
   template <class W>
-  static void set_state(WorkerClass& c, [[maybe_unused]] detail::IncompleteTypes& incomplete) {
+  static void set_state(WorkerClass& c) {
     check_state<W>();
     if constexpr (requires(W & w, std::string_view s) {
                     Bytes(w.save_state());
@@ -292,7 +291,6 @@ class PROCESSHUB_API WorkerTypes {
         c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(s); };
     } else if constexpr (detail::HasMutableState<W>) {
       using State = std::decay_t<decltype(std::declval<W&>().state())>;
-      incomplete.inspect<State>();
       c.has_table = detail::contains_table<State>();
       c.state_shape = &detail::shape_of<State>;
       using Typed = detail::TypedState<W, State>;
@@ -301,7 +299,7 @@ class PROCESSHUB_API WorkerTypes {
       c.load = &Typed::load;
       c.check_state = &Typed::check;
       if constexpr (!detail::borrows_bytes<State, false>()) c.restore = &Typed::restore;
-      if (detail::omits_members<State>())
+      if (std::set<std::string_view> seen; detail::omits_members<State>(seen))
         c.restore = [](Worker&, std::string_view) {
           throw std::runtime_error("only on_start can rebuild omitted members");
         };
@@ -313,19 +311,17 @@ class PROCESSHUB_API WorkerTypes {
     if constexpr (requires { Args{}; })
       if (bytes.empty()) return Args{};
     auto args = processhub::decode<Args>(bytes);
-    if (!args) throw std::invalid_argument("args: " + args.error().message);
+    if (!args.ok()) throw std::invalid_argument("args: " + args.error().message);
     return std::move(*args);
   }
   template <class W, class Factory>
-  static void set_factory(WorkerClass& c, Factory factory,
-                          [[maybe_unused]] detail::IncompleteTypes& incomplete) {
+  static void set_factory(WorkerClass& c, Factory factory) {
     using Args = typename decltype(detail::args_of<W, Factory>())::type;
     constexpr bool takes_args = !std::is_same_v<Args, detail::NoArgs> && detail::kMakes<Factory, W, Args>;
     static_assert(takes_args || detail::kMakes<Factory, W>,
                   "a factory takes nothing or const Args&, returns std::unique_ptr<W>, and is not mutable");
     auto shared = std::make_shared<const Factory>(std::move(factory));  // it may be impossible to copy
     if constexpr (takes_args) {
-      incomplete.inspect<Args>();
       c.make = [shared](const Bytes& args) -> std::unique_ptr<W> {
         if constexpr (detail::HasViews<Args>) {
           detail::KeptBytes kept(args);

@@ -22,7 +22,7 @@ Result<std::unique_ptr<HostConnection>> HostLauncher::advance(bool is_readable) 
     starting_ = std::move(*started);
   }
   const auto is_ready = starting_->poll_hello(is_readable);
-  if (!is_ready) return fail(is_ready.error());
+  if (!is_ready.ok()) return fail(is_ready.error());
   if (!*is_ready) return std::unique_ptr<HostConnection>();
   failed_starts_ = 0;
   ready_at_ = system_.now();

@@ -392,4 +392,9 @@ Result<std::string> check_postgresql(const std::string& where, const std::string
   return refusal_for(e);
 }
 
+Result<std::unique_ptr<Snapshot>> snapshot_of_postgresql(const std::string& where,
+                                                         const std::string& store_id) {
+  return std::unique_ptr<Snapshot>(std::make_unique<PostgresqlSnapshot>(where, store_id));
+}
+
 }  // namespace processhub::store

@@ -18,5 +18,8 @@ Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const
                                                  std::uint32_t format = kLatestFormat);
 /// As check_store().
 Result<std::string> check_postgresql(const std::string& where, const std::string& hub_id);
+/// Of a database in which check_postgresql() has found this store. It throws what goes wrong.
+Result<std::unique_ptr<Snapshot>> snapshot_of_postgresql(const std::string& where,
+                                                         const std::string& store_id);
 
 }  // namespace processhub::store

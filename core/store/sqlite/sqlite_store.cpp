@@ -203,4 +203,9 @@ Result<std::unique_ptr<Backend>> open_sqlite(const std::string& path, const std:
   return {is_passing(e) ? ErrorCode::system : ErrorCode::invalid, "store: " + path + ": " + e.what()};
 }
 
+Result<std::unique_ptr<Snapshot>> snapshot_of_sqlite(const std::string& path,
+                                                     const std::string& /*store_id*/) {
+  return std::unique_ptr<Snapshot>(std::make_unique<SqliteSnapshot>(path));
+}
+
 }  // namespace processhub::store

@@ -15,5 +15,7 @@ namespace processhub::store {
 /// `format`: of a new file.
 Result<std::unique_ptr<Backend>> open_sqlite(const std::string& path, const std::string& hub_id,
                                              std::uint32_t format = kLatestFormat);
+/// Of a file that check_sqlite() has found to be a store. It throws what goes wrong.
+Result<std::unique_ptr<Snapshot>> snapshot_of_sqlite(const std::string& path, const std::string& store_id);
 
 }  // namespace processhub::store

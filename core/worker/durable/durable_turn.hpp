@@ -24,6 +24,8 @@ class DurableTurn final : public DurableContext {
   SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
   bool has_subscribed = false;
   bool was_told_to_stop = false;
+  enum class Report : std::uint8_t { none, owed, queued };
+  Report dormancy_report = Report::none;  ///< of an entity, which had no subscription while it was dormant
 
   // -- the opening of a turn
   enum class Opening : std::uint8_t {

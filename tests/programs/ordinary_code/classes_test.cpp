@@ -21,7 +21,7 @@ std::string encode_named(const Sku&);
 struct Stock : ph::Worker {
   static void handlers(ph::Handlers<Stock>& h) { h.on<&Stock::put>(); }
   Sku put(const Put& m) {
-    items.update(Sku{m.number}, [](int& count) { return ++count; });
+    items.update(Sku{m.number}, [](int& count) { ++count; });
     items.update(Sku{m.number}, [](auto& count) { ++count; });
     items.update(Sku{m.number}, [](auto&& count) { ++std::forward<decltype(count)>(count); });
     ctx().finish();  // so the next call loads the table from the store

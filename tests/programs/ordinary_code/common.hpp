@@ -1,5 +1,5 @@
 // The API as people type it: with temporaries, in loops, in lambdas and twice. This program is compiled with
-// PROCESSHUB_API_LEVEL=5 and AddressSanitizer, so whatever dangles fails a test.
+// AddressSanitizer, so whatever dangles fails a test.
 #pragma once
 
 #include <doctest/doctest.h>

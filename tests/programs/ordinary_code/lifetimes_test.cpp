@@ -33,6 +33,41 @@ struct Account : ph::Worker {
   int paid = 0;
 };
 
+struct IsOpen {
+  using ph_answer = bool;
+  PROCESSHUB_FIELDS()
+};
+
+struct IsLocked {
+  using ph_answer = bool;
+  PROCESSHUB_FIELDS()
+};
+
+struct Door : ph::Worker {
+  static void handlers(ph::Handlers<Door>& h) { h.on<&Door::is_open>().on<&Door::is_locked>(); }
+  ph::Result<bool> is_locked(IsLocked /*unused*/) const { return false; }
+  ph::Task<ph::Result<bool>> is_open(IsOpen /*unused*/) {
+    if (ctx().id() == "door/outer") co_return co_await ctx().call("door/inner", IsOpen{});
+    co_return co_await ctx().blocking([] { return false; });
+  }
+  bool& state() { return was_open; }
+  bool was_open = false;
+};
+
+struct Visit {
+  ph::Flow<ph::Result<bool>> run(ph::Steps& steps, IsOpen /*unused*/) const {
+    const auto knocked = co_await steps.run("knock", [] { return ph::Result<bool>(false); });
+    if (!knocked.ok() || knocked.value()) co_return true;
+    co_return co_await steps.call("try", "door/outer", IsOpen{});
+  }
+};
+
+TEST_CASE("the answer false is a success, wherever a Result<bool> passes") {
+  auto hub = start_hub(ph::WorkerTypes{}.entity<Door>("door", {.durable = true}).workflow<Visit>("visit"));
+  for (const auto* id : {"door/outer", "visit/1"}) CHECK_FALSE(hub.call(id, IsOpen{}).get().value());
+  CHECK_FALSE(hub.call("door/inner", IsLocked{}).get().value());
+}
+
 TEST_CASE("options keep their idempotency key") {
   auto hub = start_hub(ph::WorkerTypes{}.entity<Account>("account", {.durable = true}));
   std::vector<ph::CallOptions> kept;

@@ -148,7 +148,7 @@ Json NodeProgram::start_all(std::vector<ChildSpec> specs) {
   std::promise<std::string> problem;
   future.then([&](const Result<StartResult>& result) {
     answered = now_ns();
-    problem.set_value(!result ? result.error().message : !*result ? result->errors().front().message : "");
+    problem.set_value(result ? "" : result.error().message);
   });
   if (const auto text = problem.get_future().get(); !text.empty())
     throw std::runtime_error("start_children: " + text);

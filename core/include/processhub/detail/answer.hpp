@@ -43,11 +43,17 @@ template <class R, class M>
 using AnswerTo = typename CheckedAnswer<R, std::remove_cvref_t<M>>::Type;
 
 struct ResultAccess {
-  /// Unlike ok(), it does not depend on the API level.
+  /// Unlike ok(), it is true for the report of a start or stop in which some children have failed.
   template <class T>
   static bool has_value(const Result<T>& result) {
     if constexpr (IsReport<T>) return result.has_value();
     return result.ok();
+  }
+
+  /// A failure that sets the flag when a program checks it.
+  template <class T>
+  static Result<T> watched(Error error, ReadFlag is_read) {
+    return Result<T>(Failure(std::move(error), std::move(is_read)));
   }
 
   /// What make() returns is built in place, which saves a move for each answer.
@@ -92,7 +98,7 @@ template <class R>
 Result<R> decode_answer(const Result<Bytes>& answer) {
   if (!answer) return answer.error();
   auto value = detail::decode_owned<R>(*answer);
-  if (!value)
+  if (!value.ok())
     return {ErrorCode::no_reply,
             "the message was handled, but its answer has an unexpected type: " + value.error().message};
   return value;

@@ -72,8 +72,7 @@ class SuspendedHandler {
 };
 
 /// It begins like a coroutine's frame, with the two functions that a std::coroutine_handle calls. So does the
-/// frame of std::noop_coroutine. A real coroutine would cost an allocation, and g++ 12 and clang 14 may touch
-/// its frame after another thread has destroyed it.
+/// frame of std::noop_coroutine. A real coroutine would cost an allocation.
 class Relay {
  public:
   explicit Relay(std::atomic<ResumedIn>& of_type) : of_type_(&of_type) {}

@@ -1,15 +1,11 @@
-// Found<T>: the std::optional that lookup() returns. With PROCESSHUB_API_LEVEL=5, a temporary one behaves as
-// a temporary Result does.
+// Found<T>: the std::optional that lookup() returns. A temporary one behaves as a temporary Result does.
 #pragma once
 
 #include <optional>
 #include <utility>
 
-#include "processhub/detail/api_level.hpp"
-
 namespace processhub::detail {
 
-#if PROCESSHUB_DETAIL_LEVEL_5
 template <class T>
 struct Found : std::optional<T> {
   using Base = std::optional<T>;
@@ -29,9 +25,5 @@ struct Found : std::optional<T> {
     return &value();
   }
 };
-#else
-template <class T>
-using Found = std::optional<T>;
-#endif
 
 }  // namespace processhub::detail

@@ -1,14 +1,12 @@
-// Finds the structs whose list of fields omits a member, which would silently arrive with its default value.
-// C++20 cannot list members, so they are counted. In doubt a struct passes. For the registration of workers.
+// Rejects the structs whose list of fields omits a member, which would silently arrive with its default
+// value. C++20 cannot list members, so they are counted. In doubt a struct passes.
 #pragma once
 
 #include <cstddef>
 #include <set>
-#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
-#include <vector>
 
 #include "processhub/adapt.hpp"
 #include "processhub/detail/contents.hpp"
@@ -67,66 +65,38 @@ constexpr bool has_other_members() {
     return false;
 }
 
-/// A struct, and its list of fields.
-struct IncompleteType {
-  std::string_view name{};
-  std::string_view fields{};
-};
-
-/// Collects them among the inspected types and all that those contain.
-class IncompleteTypes {
- public:
-  template <class T>
-  void inspect() {
-    if constexpr (HasFields<T>) {
-      if (seen_.insert(full_type_name<T>()).second)
-        inspect_struct<T>(FieldTypes<T>(), omitted_on_purpose<T>());
-    } else if constexpr (requires { typename T::ph_is_table; }) {
-      inspect_all(TypeList<typename T::key_type, typename T::mapped_type>());
-    } else if constexpr (!HasCodec<T>) {
-      inspect_all(ElementsOf<T>());
-    }
-  }
-  std::vector<IncompleteType> take() { return std::move(found_); }
-  /// Also on purpose.
-  bool any_member_is_omitted() const { return omits_on_purpose_ || !found_.empty(); }
-
- private:
-  template <class... T>
-  void inspect_all(TypeList<T...>) {
-    (inspect<T>(), ...);
-  }
-  template <class T, class... Field, class... Omitted>
-  void inspect_struct(TypeList<Field...> fields, TypeList<Omitted...>) {
-    if constexpr (has_other_members<T, Field..., Omitted...>())
-      found_.push_back({full_type_name<T>(), field_names<T>()});
-    if constexpr (sizeof...(Omitted) != 0) omits_on_purpose_ = true;
-    inspect_all(fields);
-  }
-
-  std::set<std::string_view> seen_{};
-  std::vector<IncompleteType> found_{};
-  bool omits_on_purpose_ = false;
-};
-
-template <class... T>
-const std::vector<IncompleteType>& incomplete_types_in() {
-  static const auto found = [] {
-    IncompleteTypes types;
-    (types.inspect<T>(), ...);
-    return types.take();
-  }();
-  return found;
+template <class T>
+constexpr bool has_unlisted_member() {
+  return []<class... Field, class... Omitted>(TypeList<Field...>, TypeList<Omitted...>) {
+    return has_other_members<T, Field..., Omitted...>();
+  }(FieldTypes<T>(), omitted_on_purpose<T>());
 }
 
-PROCESSHUB_API std::string warning_about(const IncompleteType& type);
-
-/// T contains, at any depth, a struct with a member that is not saved.
+/// Called wherever a struct is encoded or decoded.
 template <class T>
-bool omits_members() {
-  IncompleteTypes types;
-  types.inspect<T>();
-  return types.any_member_is_omitted();
+constexpr void reject_omitted_members() {
+  static_assert(
+      !has_unlisted_member<T>(),
+      "a struct (T) has a member that its list of fields omits, so it would be neither sent nor saved: "
+      "list it, or name it in PROCESSHUB_OMITTED (PROCESSHUB_ADAPT_OMITTED for an adapted type)");
+}
+
+/// T contains, at any depth, a struct with a member that is not saved. `seen` ends the search in a type that
+/// contains itself.
+template <class T>
+bool omits_members(std::set<std::string_view>& seen) {
+  [[maybe_unused]] const auto any = [&]<class... E>(TypeList<E...>) {
+    return (detail::omits_members<E>(seen) || ...);
+  };
+  if constexpr (HasFields<T>)
+    return !std::is_same_v<decltype(omitted_on_purpose<T>()), TypeList<>> ||
+           (seen.insert(full_type_name<T>()).second && any(FieldTypes<T>()));
+  else if constexpr (requires { typename T::ph_is_table; })
+    return any(TypeList<typename T::key_type, typename T::mapped_type>());
+  else if constexpr (!HasCodec<T>)
+    return any(ElementsOf<T>());
+  else
+    return false;
 }
 
 }  // namespace processhub::detail

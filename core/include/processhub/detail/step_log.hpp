@@ -13,7 +13,6 @@
 #include <string_view>
 
 #include "processhub/caller_info.hpp"
-#include "processhub/detail/omitted_members.hpp"
 #include "processhub/send_answer.hpp"
 
 namespace processhub {
@@ -57,7 +56,6 @@ struct StepRequest {
   Bytes body{};
   std::optional<std::chrono::milliseconds> delay{};
   StepWork work{};
-  std::span<const IncompleteType> incomplete_types{};  ///< in its message and result
   StepOptions options{};
   std::span<const std::uint32_t> members{};      ///< of first_of, by their positions
   std::optional<StepPublication> publication{};  ///< of a send whose `to` is a topic
@@ -66,7 +64,9 @@ struct StepRequest {
 class StepReader {
  public:
   /// An error: the value does not fit the step's type.
-  virtual Result<void> read(const EncodedValue& value, const std::optional<StoredError>& error) = 0;
+  virtual Result<void> read(const EncodedValue& value) = 0;
+  /// The step has failed. `is_read` may be null.
+  virtual void fail(Error error, ReadFlag is_read) = 0;
 
  protected:
   ~StepReader() = default;

@@ -6,8 +6,6 @@
 #include <functional>
 #include <type_traits>
 
-#include "processhub/detail/api_level.hpp"
-
 namespace processhub {
 
 template <class T>
@@ -30,14 +28,14 @@ std::function<void(const Args&...)> spawning(F function);
 /// For a callback that no worker runs.
 template <class F, class... Args>
 constexpr void reject_task() {
-  static_assert(!PROCESSHUB_DETAIL_LEVEL_5 || !ReturnsTask<F, Args...>,
+  static_assert(!ReturnsTask<F, Args...>,
                 "this function returns a Task, which would never run. In a worker, co_await or spawn() it; "
                 "from another thread, pass the function to WorkerHandle::post()");
 }
 
 /// Selects the overload that only calls reject_task().
 template <class F, class... Args>
-concept RejectedTask = PROCESSHUB_DETAIL_LEVEL_5 == 1 && ReturnsTask<F, Args...>;
+concept RejectedTask = ReturnsTask<F, Args...>;
 
 }  // namespace detail
 }  // namespace processhub

@@ -1,7 +1,6 @@
-"""level_5.py CXX INCLUDE: what PROCESSHUB_API_LEVEL=5 rejects, and that it is the only level that does.
+"""unsafe_code.py CXX INCLUDE: code that would dangle, lose an error or do something else than it says.
 
-At that level the compiler's first error or warning about each snippet names the cure. Without the level,
-all of them compile without a warning, as they did with release 0.4.
+The compiler's first error or warning about each snippet names the cure.
 """
 import subprocess
 import sys
@@ -13,6 +12,8 @@ from precompiled import with_precompiled
 
 HEADERS = ["processhub/processhub.hpp", "processhub/workflow.hpp"]
 PRELUDE = """
+#include <flat_map>
+#include <queue>
 namespace ph = processhub;
 struct Names { using ph_answer = std::vector<std::string>; PROCESSHUB_FIELDS() };
 struct News { std::string_view text{}; PROCESSHUB_FIELDS(text) };
@@ -26,6 +27,8 @@ NEVER_RUNS = "returns a Task, which would never run"
 COPY = "changes a copy"
 DISCARDED = "nodiscard"
 DANGLES = "the pointer would dangle"
+OMITS = "name it in PROCESSHUB_OMITTED"
+UNSUPPORTED = "PROCESSHUB_ADAPT or a processhub::Codec"
 
 
 def in_function(statements):
@@ -35,6 +38,10 @@ def in_function(statements):
 
 def in_worker(members):
     return f'struct W : ph::Worker {{ {members} }}; void f(ph::WorkerTypes& types) {{ types.add<W>("w"); }}'
+
+
+def sent(members):
+    return f"struct M {{ {members} }}; " + in_function('ctx.cast("a", M{});')
 
 
 def update(change):
@@ -89,6 +96,16 @@ SNIPPETS = [
     (in_worker("bool may_move() { return false; }"), NEVER_CALLED),
     ("struct Transfer { int from = 0, to = 0; PROCESSHUB_FIELDS(from, from) };", TWICE),
     ("}\nPROCESSHUB_ADAPT(Place, x, x)\nnamespace {", TWICE),
+    (update("[](auto& n) { return n + 1; }"), "assign to its argument"),
+    (in_function('if (hub.call<bool>("a", Deposit{}).get()) return;'), "write ok() for its success"),
+    (sent("int kept = 0, lost = 0; PROCESSHUB_FIELDS(kept)"), OMITS),
+    (sent("struct In { int kept = 0, lost = 0; PROCESSHUB_FIELDS(kept) }; std::map<int, In> all{}; "
+          "PROCESSHUB_FIELDS(all)"), OMITS),
+    (in_worker("struct S { int kept = 0, lost = 0; PROCESSHUB_FIELDS(kept) } s; S& state() { return s; }"),
+     OMITS),
+    (sent("std::flat_map<int, int> field{}; PROCESSHUB_FIELDS(field)"), UNSUPPORTED),
+    (sent("std::queue<int> field{}; PROCESSHUB_FIELDS(field)"), UNSUPPORTED),
+    (sent("std::weak_ptr<int> field{}; PROCESSHUB_FIELDS(field)"), UNSUPPORTED),
     ("struct Refund : Deposit {}; " + in_function('ctx.cast("a", Refund{});'), "inherits ph_name"),
 ]
 
@@ -108,13 +125,11 @@ def first_diagnostic(output):
 
 def main(work):
     # Newer compilers warn by themselves of some of these mistakes.
-    plain = [sys.argv[1], "-std=c++20", "-Wall", "-Wextra", "-Wno-overloaded-virtual", "-Wno-dangling",
+    plain = [sys.argv[1], "-std=c++23", "-Wall", "-Wextra", "-Wno-overloaded-virtual", "-Wno-dangling",
              "-Wno-dangling-reference", "-Wno-unused-but-set-parameter", "-Wno-unknown-warning-option",
              "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}"]
-    includes = ["-include", HEADERS[0], "-include", HEADERS[1]]
-    said = diagnostics([*plain, *includes], [text for text, _ in SNIPPETS])
-    failures = [f"without the level:\n{said}"] if said else []
-    strict = with_precompiled([*plain, "-DPROCESSHUB_API_LEVEL=5"], work, *HEADERS)
+    failures = []
+    strict = with_precompiled(plain, work, *HEADERS)
     with ThreadPoolExecutor(2) as pool:
         outputs = pool.map(lambda one: diagnostics(strict, [one[0]]), SNIPPETS)
         for (text, cure), said in zip(SNIPPETS, outputs):
