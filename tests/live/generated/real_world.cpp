@@ -158,8 +158,8 @@ class RealWorld final : public World {
   static std::unique_ptr<store::Backend> open_backend(const HubConfig& config) {
     constexpr std::string_view kSqlite = "sqlite:";
     if (config.store.starts_with(kSqlite))
-      return std::move(store::open_sqlite(config.store.substr(kSqlite.size()), config.hub_id).value());
-    return std::move(store::open_postgresql(config.store, config.hub_id).value());
+      return store::open_sqlite(config.store.substr(kSqlite.size()), config.hub_id).value();
+    return store::open_postgresql(config.store, config.hub_id).value();
   }
 
   /// The player catches the finding, so that the history is shown.
@@ -195,8 +195,8 @@ class RealWorld final : public World {
       else if constexpr (std::is_same_v<T, Bytes>)
         recorder_.end(action, detail::decode_answer<Receipt>(answer));
       else
-        answer ? recorder_.end_children(action, *answer)
-               : recorder_.end(action, Result<void>(answer.error()));
+        answer.has_report() ? recorder_.end_children(action, *answer)
+                            : recorder_.end(action, Result<void>(answer.error()));
       answered_.notify_one();
     });
   }
@@ -231,7 +231,7 @@ class RealWorld final : public World {
     const auto id = recorder_.id_of(action.worker);
     if (step.is("start ensure"))
       expect(action, hub.start_children(recorder_.specs_of(action), Recorder::options_of(action)));
-    if (step.is("stop")) expect(action, hub.stop_child(id));
+    if (step.is("stop")) expect(action, step.has("erase") ? hub.erase_child(id) : hub.stop_child(id));
     if (step.is("restart")) expect(action, hub.restart_child(id));
     if (step.is("migrate")) expect(action, hub.migrate(id, action.detail));
     if (step.is("metadata")) expect(action, hub.update_metadata(id, {{"by", std::to_string(action.number)}}));

@@ -42,7 +42,7 @@ class Clerk : public Worker {
  private:
   static constexpr bool kIsNew = std::is_same_v<File, NewFile>;
 
-  void close(Close /*unused*/) { ctx().stop_self(); }
+  void close(Close /*unused*/) { ctx().erase_self(); }
 
   void promise(Promise /*unused*/) {
     state_.files.update(0, [](File& file) { ++file.visits; });

@@ -11,7 +11,6 @@
 
 namespace processhub::sim::bank {
 
-// Not anonymous: g++ 12 warns about coroutines whose types are.
 inline namespace tills {
 
 constexpr const char* kDaybook = "daybook/all";
@@ -49,7 +48,7 @@ class Till : public Worker {
   std::uint64_t sell(Sell sale) {
     const auto receipt = book(sale.payment);
     if (rng_.chance(0.1)) throw std::runtime_error("the drawer is stuck");
-    if (rng_.chance(0.1)) ctx().stop_self();
+    if (rng_.chance(0.1)) ctx().erase_self();
     return receipt;
   }
   Task<std::uint64_t> sell_later(SellLater sale) {

@@ -206,6 +206,20 @@ class Player {
     throw Finding{"comes_to_rest", "the workers keep running"};
   }
 
+  /// Supervision: "A permanent child is never given up". False: this failure is for good.
+  bool await_retry(const ChildInfo& child) {
+    const bool is_own_end = child.failure.contains("erase_self()");
+    if (child.spec.restart != Restart::permanent || child.spec.max_restarts || is_own_end) return false;
+    const auto before = events();
+    const auto is_tried = [&] {
+      const auto now = world_.lookup(members_.front(), child.spec.id);
+      return events() != before || !now || now->failure.empty();
+    };
+    if (!world_.run_until(is_tried, 40s))
+      throw Finding{"permanent_child_comes_back", child.spec.id + " stays failed: " + child.failure};
+    return true;
+  }
+
   /// Restarts the worker if it has failed, because its state counts all the same.
   Result<Remainder> remainder_of(int worker) {
     static const Step kRestart{"restart"};
@@ -218,7 +232,8 @@ class Player {
     left.waiting_messages =
         std::ranges::count(world_.stored_messages(node, false), id, &testing::StoredMessage::receiver);
     if (auto child = left.exists ? std::nullopt : world_.lookup(node, id)) {
-      if (!child->failure.empty()) world_.perform(recorder_.begin(kRestart, nullptr, worker, node));
+      if (!child->failure.empty() && !await_retry(*child))
+        world_.perform(recorder_.begin(kRestart, nullptr, worker, node));
       left.exists = true;
       left.child = decode<WorkerArgs>(child->spec.args.bytes()).value().child;
       left.is_durable = child->spec.durable;

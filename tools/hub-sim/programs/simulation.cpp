@@ -256,7 +256,7 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
     const auto id = recorder_.id_of(action.worker);
     if (step.is("start ensure"))
       return &sim_.start(node, recorder_.specs_of(action), programs::Recorder::options_of(action));
-    if (step.is("stop")) return &sim_.stop(node, StopBy::ids, {id});
+    if (step.is("stop")) return &sim_.stop(node, StopBy::ids, {id}, {}, step.has("erase"));
     if (step.is("restart")) return &sim_.restart_child(node, id);
     if (step.is("migrate")) return &sim_.migrate(node, id, action.detail);
     if (step.is("metadata")) return &sim_.metadata(node, id, {{"by", std::to_string(action.number)}});

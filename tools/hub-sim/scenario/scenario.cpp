@@ -44,30 +44,53 @@ void Scenario::do_operate(Words& words) {
 }
 
 const std::vector<Scenario::Command>& Scenario::commands() {
-  static const std::vector<Command> table{
-      {"seed", &Scenario::do_seed},           {"fault", &Scenario::do_fault},
-      {"option", &Scenario::do_option},       {"static", &Scenario::do_static},
-      {"types", &Scenario::do_types},         {"name", &Scenario::do_name},
-      {"nodes", &Scenario::do_nodes},         {"node", &Scenario::do_node},
-      {"client", &Scenario::do_client},       {"run", &Scenario::do_run},
-      {"start", &Scenario::do_start},         {"ensure", &Scenario::do_ensure},
-      {"join", &Scenario::do_join},           {"stop", &Scenario::do_stop},
-      {"call", &Scenario::do_call},           {"cast", &Scenario::do_cast},
-      {"broadcast", &Scenario::do_broadcast}, {"dispatch", &Scenario::do_dispatch},
-      {"publish", &Scenario::do_publish},     {"subscribe", &Scenario::do_subscribe},
-      {"lock", &Scenario::do_lock},           {"unlock", &Scenario::do_unlock},
-      {"freeze", &Scenario::do_operate<0>},   {"unfreeze", &Scenario::do_operate<1>},
-      {"drain", &Scenario::do_operate<2>},    {"undrain", &Scenario::do_operate<3>},
-      {"apply", &Scenario::do_operate<4>},    {"metadata", &Scenario::do_metadata},
-      {"migrate", &Scenario::do_migrate},     {"forget", &Scenario::do_forget},
-      {"crash", &Scenario::do_crash},         {"vanish", &Scenario::do_vanish},
-      {"restart", &Scenario::do_restart},     {"pause", &Scenario::do_pause},
-      {"resume", &Scenario::do_resume},       {"load", &Scenario::do_load},
-      {"leave", &Scenario::do_leave},         {"cut", &Scenario::do_cut},
-      {"split", &Scenario::do_split},         {"heal", &Scenario::do_heal},
-      {"reset", &Scenario::do_reset},         {"clog", &Scenario::do_clog},
-      {"show", &Scenario::do_show},           {"mark", &Scenario::do_mark},
-      {"moved", &Scenario::do_moved},         {"expect", &Scenario::do_expect}};
+  static const std::vector<Command> table{{"seed", &Scenario::do_seed},
+                                          {"fault", &Scenario::do_fault},
+                                          {"option", &Scenario::do_option},
+                                          {"static", &Scenario::do_static},
+                                          {"types", &Scenario::do_types},
+                                          {"name", &Scenario::do_name},
+                                          {"nodes", &Scenario::do_nodes},
+                                          {"node", &Scenario::do_node},
+                                          {"client", &Scenario::do_client},
+                                          {"run", &Scenario::do_run},
+                                          {"start", &Scenario::do_start},
+                                          {"ensure", &Scenario::do_ensure},
+                                          {"join", &Scenario::do_join},
+                                          {"stop", &Scenario::do_stop},
+                                          {"erase", &Scenario::do_erase},
+                                          {"call", &Scenario::do_call},
+                                          {"cast", &Scenario::do_cast},
+                                          {"broadcast", &Scenario::do_broadcast},
+                                          {"dispatch", &Scenario::do_dispatch},
+                                          {"publish", &Scenario::do_publish},
+                                          {"subscribe", &Scenario::do_subscribe},
+                                          {"lock", &Scenario::do_lock},
+                                          {"unlock", &Scenario::do_unlock},
+                                          {"freeze", &Scenario::do_operate<0>},
+                                          {"unfreeze", &Scenario::do_operate<1>},
+                                          {"drain", &Scenario::do_operate<2>},
+                                          {"undrain", &Scenario::do_operate<3>},
+                                          {"apply", &Scenario::do_operate<4>},
+                                          {"metadata", &Scenario::do_metadata},
+                                          {"migrate", &Scenario::do_migrate},
+                                          {"forget", &Scenario::do_forget},
+                                          {"crash", &Scenario::do_crash},
+                                          {"vanish", &Scenario::do_vanish},
+                                          {"restart", &Scenario::do_restart},
+                                          {"pause", &Scenario::do_pause},
+                                          {"resume", &Scenario::do_resume},
+                                          {"load", &Scenario::do_load},
+                                          {"leave", &Scenario::do_leave},
+                                          {"cut", &Scenario::do_cut},
+                                          {"split", &Scenario::do_split},
+                                          {"heal", &Scenario::do_heal},
+                                          {"reset", &Scenario::do_reset},
+                                          {"clog", &Scenario::do_clog},
+                                          {"show", &Scenario::do_show},
+                                          {"mark", &Scenario::do_mark},
+                                          {"moved", &Scenario::do_moved},
+                                          {"expect", &Scenario::do_expect}};
   return table;
 }
 
@@ -290,7 +313,7 @@ void Scenario::begin_start(Words& words, bool ensure) {
   finish(cluster().start(node, std::move(specs), options), wait);
 }
 
-void Scenario::do_stop(Words& words) {
+void Scenario::end(Words& words, bool erases) {
   const bool wait = !take_last(words, "&");
   const auto node = take_on(words);
   StopOptions options;
@@ -300,7 +323,7 @@ void Scenario::do_stop(Words& words) {
   const std::map<std::string, Select> ways{
       {"prefix", Select::prefix}, {"tag", Select::tag}, {"parent", Select::parent}};
   if (!words.empty() && ways.contains(words.front())) select = ways.at(take_word(words));
-  finish(cluster().stop(node, select, expand(std::exchange(words, {})), options), wait);
+  finish(cluster().stop(node, select, expand(std::exchange(words, {})), options, erases), wait);
 }
 
 void Scenario::do_call(Words& words) {

@@ -20,7 +20,7 @@
 //   start x1 x2:broken on a         x2 is of another type than the rest
 //   ensure x1 x2 on a               the same for children that may run already
 //   start x1 on a &                 does not wait: the answer is printed when it comes
-//   stop x1 x2 [timeout 2s] on a / stop prefix x on a / stop tag t on a
+//   stop|erase x1 x2 [timeout 2s] on a / stop prefix x on a / stop tag t on a
 //   call x1 add 5 [timeout 2s] on a / cast x1 add 5 on a / broadcast TAG add 5 on a
 //   metadata x1 key=value on a / restart child x1 on a / migrate x1 to b on a
 //   lock on a / unlock on a
@@ -115,7 +115,9 @@ class Scenario : private ClusterObserver {
   void do_ensure(Words& words);
   void do_join(Words& words);
   void begin_start(Words& words, bool ensure);
-  void do_stop(Words& words);
+  void do_stop(Words& words) { end(words, false); }
+  void do_erase(Words& words) { end(words, true); }
+  void end(Words& words, bool erases);
   void do_call(Words& words);
   void do_cast(Words& words);
   void do_broadcast(Words& words);

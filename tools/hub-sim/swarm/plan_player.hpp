@@ -7,7 +7,7 @@
 //   lose_store a 3s / lose_store all 3s          durable children there, or everywhere, wait for their store
 //   fail_over 2s                                 then the store is a standby that has nothing from now on
 //   start a [timeout 2s] [rollback] [unchecked] CHILD…   a CHILD is id/type/tag/restart, x1..x300 many
-//   stop a [timeout 2s] ID… / stop_prefix a c1 / stop_tag a red / metadata a ID key=value
+//   stop|erase a [timeout 2s] ID… / stop_prefix a c1 / stop_tag a red / metadata a ID key=value
 //   client k knows a b                           k calls and casts like a node
 //   call a ID add 5 #17 1.5s / cast a ID 1 #18 / broadcast a blue
 //   crash_child a ID / restart_child a ID / migrate a ID b      somebody at a wants it on b
@@ -71,7 +71,9 @@ class PlanPlayer {
   void fail_over(Words& words);
 
   void start(Words& words);
-  void stop(Words& words);
+  void stop(Words& words) { end(words, false); }
+  void erase(Words& words) { end(words, true); }
+  void end(Words& words, bool erases);
   void stop_prefix(Words& words);
   void stop_tag(Words& words);
   void metadata(Words& words);

@@ -80,11 +80,12 @@ void PlanPlayer::start(Words& words) {
   if (running(name) != nullptr) cluster_.start(name, std::move(specs), options);
 }
 
-void PlanPlayer::stop(Words& words) {
+void PlanPlayer::end(Words& words, bool erases) {
   const auto name = take_word(words);
   StopOptions options;
   options.timeout = take_timeout(words, options.timeout);
-  if (running(name) != nullptr) cluster_.stop(name, protocol::event::Select::ids, expand(words), options);
+  if (running(name) != nullptr)
+    cluster_.stop(name, protocol::event::Select::ids, expand(words), options, erases);
 }
 
 void PlanPlayer::stop_prefix(Words& words) {

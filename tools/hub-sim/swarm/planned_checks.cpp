@@ -147,11 +147,11 @@ bool one_serves(const StrategyChoice& redundancy) {
           model->second == "active_passive");
 }
 
-/// I5: with hot swap a child holds what all its workers together were told to add, wherever it has been. Of
+/// I5: with a handover a child holds what all its workers together were told to add, wherever it has been. Of
 /// several instances the active one does; after a cut the state of the latest one counts.
 std::optional<Violation> state_lost(const SimCluster& cluster, const Plan& played) {
   const auto& config = cluster.config();
-  if (config.migration.name != "hot_swap" || !one_serves(config.redundancy)) return {};
+  if (!one_serves(config.redundancy)) return {};
   const bool split = std::any_of(played.rest.begin(), played.rest.end(),
                                  [](const Words& words) { return words.front() == "split"; });
   if (split && config.redundancy.name != "singularity") return {};
@@ -224,9 +224,9 @@ bool is_expected_at_rest(const Faults& faults, const Error& error) {
 
 bool only_planned(const Plan& plan) {
   if (!go_unnoticed(plan.faults)) return false;
-  const std::set<std::string> allowed{"boot",        "leave",    "restart",  "start",     "stop",
-                                      "stop_prefix", "stop_tag", "metadata", "broadcast", "call",
-                                      "cast",        "dispatch", "client",   "migrate",   "burst"};
+  const std::set<std::string> allowed{"boot",        "leave",    "restart",  "start",     "erase", "stop",
+                                      "stop_prefix", "stop_tag", "metadata", "broadcast", "call",  "cast",
+                                      "dispatch",    "client",   "migrate",  "burst"};
   return std::all_of(plan.actions.begin(), plan.actions.end(), [&](const PlannedAction& action) {
     const bool crashes =
         action.words.front() == "burst" && action.words.back().find('x') != std::string::npos;

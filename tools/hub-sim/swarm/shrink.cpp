@@ -141,7 +141,7 @@ class Shrinker {
     bool any = false;
     for (std::size_t i = 0; i < best_.plan.actions.size(); ++i) {
       const auto verb = best_.plan.actions[i].words.front();
-      if (verb != "start" && verb != "stop") continue;
+      if (verb != "start" && verb != "stop" && verb != "erase") continue;
       for (std::size_t w = best_.plan.actions[i].words.size(); w-- > 2;) {
         if (w >= best_.plan.actions[i].words.size()) continue;
         any |= halve_range(i, w);

@@ -127,9 +127,9 @@ class Swarm {
       return true;
     }
     if (verb == "restart") return life_.cluster().node(words[1]).life() == NodeLife::left;
-    const std::vector<std::string> allowed{"boot",     "start",     "stop", "stop_prefix", "stop_tag",
-                                           "metadata", "broadcast", "call", "cast",        "migrate",
-                                           "dispatch", "client",    "burst"};
+    const std::vector<std::string> allowed{"boot",     "start",    "erase",     "stop", "stop_prefix",
+                                           "stop_tag", "metadata", "broadcast", "call", "cast",
+                                           "migrate",  "dispatch", "client",    "burst"};
     return std::find(allowed.begin(), allowed.end(), verb) != allowed.end();
   }
 

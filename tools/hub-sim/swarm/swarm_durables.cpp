@@ -64,7 +64,7 @@ std::vector<Words> SwarmDurables::draw(const SimCluster& cluster) {
   const auto& at = rng_.pick(nodes)->name();
   const auto what = rng_.below(100);
   if (what < 15) return {{"start", at, "ensure", ledger() + "/ledger/////durable"}};
-  if (what < 18) return {{"stop", at, ledger()}};
+  if (what < 18) return {{what == 15 ? "stop" : "erase", at, ledger()}};
   if (what < 19) return blackout(cluster);
   if (what < 22)
     return {{"lose_store", at, format_duration(rng_.between(Duration(100'000), Duration(6'000'000)))}};

@@ -52,6 +52,7 @@ const std::vector<OptionValues>& option_values() {
       {"distribution", "load_balancer", "children_weight", 0.3, {"0", "20"}},
       {"distribution", "load_balancer", "hysteresis", 0.3, {"0", "1"}},
       {"distribution", "load_balancer", "max_share", 0.3, {"0.05", "0.5", "1"}},
+      {"migration", "cold_swap", "handover", 0.2, {"false"}},
       {"migration", "hot_swap", "handover", 0.1, {"false"}},
       {"migration", "hot_swap", "retention", 0.3, {"300ms", "3s"}},
       {"migration", "hot_swap", "confirm_handover", 0.3, {"true"}},

@@ -468,7 +468,8 @@ bool QuietChecks::touched_otherwise(const Acknowledged& fact) const {
 bool QuietChecks::ended_itself(const Acknowledged& fact) const {
   const auto& all = cluster_.workers().activations;
   return std::any_of(all.begin(), all.end(), [&fact](const Activation& a) {
-    return a.uid == fact.uid && !a.live() && a.exit == protocol::WorkerExit::stop_self;
+    return a.uid == fact.uid && !a.live() &&
+           (a.exit == protocol::WorkerExit::stop_self || a.exit == protocol::WorkerExit::erase_self);
   });
 }
 

@@ -85,7 +85,7 @@ class OperationLog {
   template <class Value>
   void complete(Operation& operation, const Result<Value>& result) {
     if (!is_first_answer(operation)) return;
-    if (!result)
+    if (!processhub::detail::ResultAccess::has_value(result))
       operation.error = result.error();
     else if constexpr (!std::is_void_v<Value>)
       std::get<Value&>(std::tie(operation.started, operation.stopped, operation.answer, operation.lock)) =

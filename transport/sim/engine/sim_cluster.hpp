@@ -106,7 +106,11 @@ class SimCluster : private NodeObserver {
   CallerPtr caller{};  ///< of the calls and casts that enter at a node
   const Operation& start(std::string_view node, std::vector<ChildSpec> specs, StartOptions options = {});
   const Operation& stop(std::string_view node, protocol::event::Select select,
-                        std::vector<std::string> values, StopOptions options = {});
+                        std::vector<std::string> values, StopOptions options = {}, bool erases = false);
+  const Operation& erase(std::string_view node, protocol::event::Select select,
+                         std::vector<std::string> values, StopOptions options = {}) {
+    return stop(node, select, std::move(values), options, true);
+  }
   const Operation& metadata(std::string_view node, const std::string& id, Metadata metadata);
   const Operation& restart_child(std::string_view node, const std::string& id);
   const Operation& migrate(std::string_view node, const std::string& id, const std::string& target,

@@ -58,10 +58,10 @@ const Operation& SimCluster::start(std::string_view name, std::vector<ChildSpec>
 }
 
 const Operation& SimCluster::stop(std::string_view name, event::Select select,
-                                  std::vector<std::string> values, StopOptions options) {
+                                  std::vector<std::string> values, StopOptions options, bool erases) {
   auto& operation = operations_.add(node(name), OpKind::stop, values, in_range(options.timeout), true);
   operation.select = select;
-  return ask(name, operation, request::Stop{select, std::move(values), options});
+  return ask(name, operation, request::Stop{select, std::move(values), options, erases});
 }
 
 const Operation& SimCluster::join(std::string_view name, std::string_view host) {

@@ -54,6 +54,8 @@ std::string_view name_of(WorkerExit exit) {
       return "finished";
     case WorkerExit::stop_self:
       return "stop_self";
+    case WorkerExit::erase_self:
+      return "erase_self";
     case WorkerExit::stopped:
       return "stopped";
     case WorkerExit::displaced:
@@ -310,11 +312,11 @@ struct EffectText {
   }
   std::string operator()(const effect::CompleteStart& e) {
     return fmt::format("complete #{} {}", e.token,
-                       e.result ? describe(*e.result) : describe(e.result.error()));
+                       e.result.has_report() ? describe(*e.result) : describe(e.result.error()));
   }
   std::string operator()(const effect::CompleteStop& e) {
     return fmt::format("complete #{} {}", e.token,
-                       e.result ? describe(*e.result) : describe(e.result.error()));
+                       e.result.has_report() ? describe(*e.result) : describe(e.result.error()));
   }
   std::string operator()(const effect::CompleteCall& e) { return "complete a call " + text(e.result); }
   std::string operator()(const effect::CompleteCalls& e) {

@@ -187,9 +187,7 @@ Problem needs_what_can_be(const Maker<PartitionTolerance>& maker) {
 /// Whether a side refuses a start for want of a quorum.
 bool is_partitioned(Cluster& cluster, const std::string& node) {
   const auto started = cluster.start(node, {{.id = "new-on-" + node, .type = Keeper::kType}});
-  if (!started) return started.error().code == ErrorCode::partitioned;
-  const auto errors = started->errors();
-  return !errors.empty() && errors.front().code == ErrorCode::partitioned;
+  return !started && started.error().code == ErrorCode::partitioned;
 }
 
 Problem one_side(ClusterLife& life, const std::vector<std::string>& nodes) {

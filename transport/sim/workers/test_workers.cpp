@@ -41,8 +41,8 @@ class Counter final : public Worker {
 
  private:
   Result<Bytes> answer_to(std::string_view message, std::string_view body) {
-    if (message == "finish" || message == "stop_self") {
-      message == "finish" ? ctx().finish() : ctx().stop_self();
+    if (message == "finish" || message == "stop_self" || message == "erase_self") {
+      message == "finish" ? ctx().finish() : message == "stop_self" ? ctx().stop_self() : ctx().erase_self();
       return Bytes("bye");
     }
     if (message != "add" && message != "set" && message != "get")

@@ -79,11 +79,7 @@ void stop_holds(const Evidence& e, const Action& stop) {
       require(object.stopped < stop.ended, "stop_is_complete", stop, " is answered before the on_stop of ",
               object);
   }
-  // A stop erases an entity's state, unless it reaches one that "runs without saving".
-  const auto has_no_store = [&](const Object& one) {
-    return one.worker == stop.worker && !one.is_durable && one.began < stop.ended && one.ended > stop.issued;
-  };
-  if (std::ranges::any_of(e.history.objects, has_no_store)) return;
+  // An erase deletes an entity's state.
   for (const auto* call : e.actions("call"))
     if (e.recorder.is_entity(call->worker) && e.selects(stop, call->worker) &&
         e.remainders[call->worker].is_durable && call->has_succeeded() && call->ended < stop.issued &&
@@ -111,6 +107,7 @@ void policy_holds(const Evidence& e, const Action& end) {
   const auto& run = *end.origin->run;
   const auto policy = e.worker(end.worker).text("restart");
   if (run.object->child == 0 || end.issued > run.object->stopped || end.origin->role == Role::passive) return;
+  if (run.object->is_durable && !end.step->has("erase")) return;  // erased_for_a_cause has those
   const bool removes =
       end.step->is("stop_self") || (end.step->is("finish") ? !policy.empty() : policy == "temporary");
   const auto throws = [&](const Action& other) {
@@ -127,7 +124,8 @@ void death_ends_dependents(const Evidence& e, const Object& dead, Moment at, boo
   if (of_node && e.worker(dead.worker).text("restart") == "temporary")
     require(!is_left(e, dead), "policy_holds", dead, " is temporary, and stays after its node's death");
   for (int worker = 0; worker < std::ssize(e.remainders); ++worker)
-    if (e.recorder.parent_of(worker) == dead.worker && e.worker(worker).has("crashes_with_parent"))
+    if (e.recorder.parent_of(worker) == dead.worker && e.worker(worker).has("crashes_with_parent") &&
+        !e.remainders[worker].is_durable)
       require(!was_known(e, e.remainders[worker].child, at), "crashes_with_parent", "worker ",
               std::to_string(worker), " survives the crash of ", dead);
 }
@@ -156,15 +154,8 @@ void deaths_end_dependents(const Evidence& e) {
       death_ends_dependents(e, object, death.issued, true);
 }
 
-/// Durable children are spared "if the parent throws while it starts".
-bool may_end_by_failed_start(const Evidence& e, int parent) {
-  return e.any("throw", [&](const Action& thrown) {
-    return thrown.worker < parent && thrown.origin->run->script->is("on_start spawn");
-  });
-}
-
 /// Starts and stops: no child outlives its parent, also if its start races with the stop. But if "A parent
-/// disappears in another way", "Its durable children live on".
+/// disappears without an erase", "Its durable children live on".
 void no_orphans(const Evidence& e, int worker) {
   const int parent = e.recorder.parent_of(worker);
   const auto& left = e.remainders[worker];
@@ -174,7 +165,7 @@ void no_orphans(const Evidence& e, int worker) {
            !(start.error && start.error->code == ErrorCode::already_started);
   };
   const bool may_disappear =
-      !e.is_calm || may_end_by_failed_start(e, parent) || e.any("start ensure", is_undone);
+      !e.is_calm || (left.is_durable && e.may_end_without_erase(parent)) || e.any("start ensure", is_undone);
   if (left.is_durable && may_disappear) return;
   require(e.remainders[parent].exists, "no_orphans", "worker ", std::to_string(worker), " has no parent");
   const auto& first = *std::ranges::find(e.history.objects, left.child, &Object::child);
@@ -201,11 +192,11 @@ void children_stop_first(const Evidence& e, const Object& parent) {
     if (e.recorder.parent_of(child.worker) == parent.worker &&
         was_known(e, child.child, parent.stopped - e.with_slack(200ms)) &&
         child.stop_reason == StopReason::user &&
-        !(child.is_durable && may_end_by_failed_start(e, parent.worker)))
+        !(child.is_durable && e.may_end_without_erase(parent.worker)))
       require(child.stopped < parent.stopped, "children_stop_first", parent, " stops before ", child);
 }
 
-/// The table of start reasons; Generations; Passivation; Planned move: with hot_swap a child keeps its state.
+/// The table of start reasons; Generations; Passivation; Planned move: a child keeps its state.
 void follows_predecessor(const Evidence& e, const Object& object) {
   require(object.reason != StartReason::takeover, "start_reason", object, " is taken over without a fault");
   const Object* before = nullptr;
@@ -223,8 +214,8 @@ void follows_predecessor(const Evidence& e, const Object& object) {
   const bool is_activation = object.reason == StartReason::activation;
   require(is_activation || before->generation < object.generation, "generation_rises", object,
           " has no higher generation than ", *before);
-  const bool keeps_state = is_activation || (e.is_hot && object.reason == StartReason::move &&
-                                             before->stop_reason == StopReason::move);
+  const bool keeps_state =
+      is_activation || (object.reason == StartReason::move && before->stop_reason == StopReason::move);
   if (object.is_durable || !keeps_state) return;
   auto state = before->loaded;
   for (const auto& segment : e.history.segments)

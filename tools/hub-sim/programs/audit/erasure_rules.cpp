@@ -10,31 +10,23 @@ bool is_at_or_below(const Evidence& e, int worker, int ancestor) {
   return worker >= 0 && (worker == ancestor || is_at_or_below(e, e.recorder.parent_of(worker), ancestor));
 }
 
-bool has_temporary_ancestor_that_crashes(const Evidence& e, int worker) {
-  const int parent = e.recorder.parent_of(worker);
-  return parent >= 0 &&
-         ((e.worker(parent).text("restart") == "temporary" && e.may_have_crashed(parent, {}, false)) ||
-          has_temporary_ancestor_that_crashes(e, parent));
-}
-
 bool has_cause(const Evidence& e, const Erasure& erasure) {
   const auto says = [&](std::string_view words) { return erasure.line.find(words) != std::string::npos; };
   const auto happened = [&](std::string_view verbs, auto fits) {
     return e.any(verbs, [&](const Action& one) { return one.issued < erasure.logged && fits(one); });
   };
   const auto is_own = [&](const Action& one) { return one.worker == erasure.worker; };
-  const auto stops_family = [&](const Action& stop) {
+  const auto erases_family = [&](const Action& stop) {
     for (int one = erasure.worker; one >= 0; one = e.recorder.parent_of(one))
-      if (e.selects(stop, one)) return true;
+      if (stop.step->has("erase") && e.selects(stop, one)) return true;
     return false;
   };
-  const auto ends_family = [&](const Action& end) { return is_at_or_below(e, erasure.worker, end.worker); };
+  const auto ends_family = [&](const Action& end) {
+    return end.step->has("erase") && is_at_or_below(e, erasure.worker, end.worker);
+  };
   if (says("expire_after")) return e.may_expire(erasure.worker, {});
-  if (says("has called stop_self")) return happened("stop_self", is_own);
-  if (says("was stopped")) return happened("stop", stops_family);
-  if (says("has finished"))
-    return happened("finish stop_self", ends_family) ||
-           has_temporary_ancestor_that_crashes(e, erasure.worker);
+  if (says("has called erase_self")) return happened("stop_self", ends_family);
+  if (says("was erased")) return happened("stop", erases_family);
   if (says("rolled back"))
     return happened("start",
                     [&](const Action& start) { return is_own(start) && start.step->has("rollback"); });

@@ -169,11 +169,10 @@ bool Evidence::spoils(const Run& run) const {
 }
 
 /// "A failed save can count as an exception for `crashes_with_parent` and for a `temporary` child."
-bool Evidence::may_have_crashed(int number, Moment after, bool or_lost_node) const {
+bool Evidence::may_have_crashed(int number, Moment after) const {
   const auto& faults = recorder.program.root.part("faults");
   const auto is_fault = [&](const Action& one) { return !one.step->is("faults") || !faults.options.empty(); };
-  return any(or_lost_node ? "crash vanish pause isolate faults" : "faults", is_fault) ||
-         any("throw spoil", [&](const Action& thrown) {
+  return any("crash vanish pause isolate faults", is_fault) || any("throw spoil", [&](const Action& thrown) {
            return thrown.worker == number && acts_after(thrown, after) &&
                   (thrown.origin->role != Role::passive || thrown.origin->run->script->is("on_role") ||
                    worker(number).text("restart") == "temporary");
@@ -193,8 +192,13 @@ bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is
     return stop.has_succeeded() && stop.ended <= after &&
            stop.ended < stop.issued + std::chrono::milliseconds(400) && !has_node_fault();
   };
+  // "A stop of anything durable is refused". The caller may not know whether an entity is durable.
+  const bool needs_erase = is_durable && (is_ancestor || worker(number).has("durable"));
   const auto removes = [&](const Action& action) {
     const auto& step = *action.step;
+    if (needs_erase && !step.has("erase") && (is_ancestor || !step.has("rollback"))) return false;
+    if (step.is("stop") && !step.has("by") && action.error && action.error->code == ErrorCode::refused)
+      return false;
     if (step.is("stop"))
       return selects(action, number) && acts_after(action, after) && (is_durable || !is_known_to_all(action));
     if (action.worker != number || !acts_after(action, after)) return false;
@@ -202,16 +206,27 @@ bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is
     return !recorder.is_entity(number) && (step.has("rollback") || (!is_durable && !action.has_succeeded()));
   };
   if (any("stop stop_self finish start ensure", removes)) return true;
-  const bool or_lost_node = !is_durable || !is_ancestor;
-  if (!is_durable && any("full_stop", [](const Action&) { return true; })) return true;
-  if (policy == "temporary" && may_have_crashed(number, after, or_lost_node)) return true;
   const int parent = recorder.parent_of(number);
-  if (parent < 0) return false;
-  return may_be_removed(parent, after, is_durable, true) ||
-         (worker(number).has("crashes_with_parent") && may_have_crashed(parent, after, or_lost_node));
+  if (parent >= 0 && may_be_removed(parent, after, is_durable, true)) return true;
+  if (needs_erase) return false;
+  if (!is_durable && any("full_stop", [](const Action&) { return true; })) return true;
+  if (policy == "temporary" && may_have_crashed(number, after)) return true;
+  return parent >= 0 && worker(number).has("crashes_with_parent") && may_have_crashed(parent, after);
 }
 
-/// "After more than `max_restarts` crashes within `max_seconds`, the child is failed". An entity "refuses
+/// Its durable children "live on".
+bool Evidence::may_end_without_erase(int number) const {
+  const auto ends = [&](const Action& one) {
+    return !one.step->has("erase") && (one.step->is("stop") ? selects(one, number) : one.worker == number);
+  };
+  const int parent = recorder.parent_of(number);
+  return any("stop stop_self finish", ends) ||
+         (worker(number).text("restart") == "temporary" && may_have_crashed(number, {})) ||
+         (parent >= 0 && (may_end_without_erase(parent) ||
+                          (worker(number).has("crashes_with_parent") && may_have_crashed(parent, {}))));
+}
+
+/// "After more than five crashes within `max_seconds`, the child is failed". An entity "refuses
 /// calls with `start_failed`" after a failed start, and "if it keeps ending before it handles a message".
 bool Evidence::may_be_failed(int number) const {
   int crashes = 0;
@@ -219,6 +234,10 @@ bool Evidence::may_be_failed(int number) const {
     if (one->worker != number) continue;
     if (!one->origin->run->is_handler && recorder.is_entity(number)) return true;
     if (one->origin->run->script->is("on_start")) return true;
+    // "A durable child that ends in any other way keeps its state, and is `failed`".
+    const bool ends =
+        one->step->is("stop_self") || (one->step->is("finish") && worker(number).has("restart"));
+    if (ends && !one->step->has("erase") && one->origin->run->object->is_durable) return true;
     ++crashes;
   }
   return crashes > (recorder.is_entity(number) ? 4 : worker(number).number("max_restarts", 5));

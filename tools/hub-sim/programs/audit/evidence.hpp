@@ -63,7 +63,9 @@ class Evidence {
   std::ptrdiff_t most_effects(const Action& message) const;
   /// It, or one of its callbacks, has made a save fail.
   bool spoils(const Run& run) const;
-  bool may_have_crashed(int worker, Moment after, bool or_lost_node = true) const;
+  bool may_have_crashed(int worker, Moment after) const;
+  /// It may have ended in a way that leaves its durable children alive.
+  bool may_end_without_erase(int number) const;
   bool may_be_failed(int worker) const;
   /// From this moment on it exists, and is not failed.
   bool is_steady(int worker, Moment from) const;

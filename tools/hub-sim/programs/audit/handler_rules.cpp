@@ -24,11 +24,10 @@ void state_is_kept(const Evidence& e) {
               "the view of worker ", std::to_string(worker), " is wrong");
 }
 
-/// Failure cases, Entities and sent messages: an activation that began without a store is stopped when a
-/// member with a store joins. Every program ends with such a member.
+/// "A node without a store passes the messages of a durable entity to a member that has one."
 void no_shadow(const Evidence& e, const Object& object) {
-  if (object.child == 0 && !object.is_durable && e.worker(object.worker).has("durable"))
-    require(object.ended != kNotYet, "no_shadow", object, " hides the stored entity");
+  require(object.child != 0 || object.is_durable || !e.worker(object.worker).has("durable"), "no_shadow",
+          object, " hides the stored entity");
 }
 
 /// The table. Guarantees, Exception: the unsaved changes are undone.

@@ -51,18 +51,17 @@ void fails_for_a_cause(const Evidence& e, const Action& request) {
   if (e.meets_leave(request)) return;  // "The hub stopped while the request was in flight."
   using enum ErrorCode;
   const auto code = request.error->code;
-  // A call with `retry`, or to a durable child, is repeated if "the child is failed, until the timeout".
+  // A call with `retry` is repeated "with pauses from 10 ms to 500 ms, until the timeout".
   // Other requests can queue behind that caller.
   const auto is_repeated = [&](const Action& call) {
-    return e.may_be_failed(call.worker) && (call.step->has("retry") || e.worker(call.worker).has("durable"));
+    return e.may_be_failed(call.worker) && call.step->has("retry");
   };
   const auto waits_for_failed = [&](const Action& call) {
     return call.origin != nullptr && call.ended > call.issued + 3s && is_repeated(call);
   };
   if (e.any("call call_all", waits_for_failed)) return;
   // The timeout can fall into the last attempt.
-  if (code == timeout && (request.step->has("retry") || request.step->is("call")) && is_repeated(request))
-    return;
+  if (code == timeout && is_repeated(request)) return;
   if (code == overloaded && finds_no_idle_entity(e, request)) return;
   require(code != timeout && code != overloaded && code != system, "fails_for_a_cause", request,
           " ends with ", request.error->message);
@@ -171,7 +170,7 @@ bool may_be_without_effect(const Evidence& e, const Action& message) {
   const auto& left = e.remainders[message.worker];
   const auto& step = *message.step;
   if (e.may_miss_subscription(message)) return true;
-  // "A stop or reset of the receiver discards it", if it has a delay. Reminders are erased with the state.
+  // "An erase or reset of the receiver discards it", if it has a delay. Reminders are erased with the state.
   if ((step.is("remind") || step.has("ms")) &&
       e.may_be_removed(message.worker, e.history.action(message.message).issued, true))
     return true;

@@ -133,7 +133,7 @@ void report_is_exact(const Evidence& e, const LossReport& report) {
           " gets an inexact report");
 }
 
-/// With `hot_swap`, "the position goes with the state". So a state has the reliable publications of each node
+/// "The position goes with the state". So a state has the reliable publications of each node
 /// once, and without a gap.
 void state_has_each_once(const Evidence& e, const Object& object) {
   std::map<Number, int> counts;
@@ -207,9 +207,19 @@ void listener_is_notified(const Evidence& e, const Listener& listener) {
   settle(accounts, describe(listen), false);
 }
 
+/// "A durable entity that subscribes again gets one inexact report", before its first message.
+void dormancy_is_reported(const Evidence& e, const Run& run) {
+  const auto& object = *run.object;
+  if (run.is_handler && object.child == 0 && object.is_durable && !object.loaded.empty() &&
+      e.worker(object.worker).has("subscribes"))
+    require(object.notified <= run.began, "dormancy_is_reported", run,
+            " precedes the report of the dormancy");
+}
+
 }  // namespace
 
 void audit_topics(const Evidence& e) {
+  for (const auto& run : e.history.runs) dormancy_is_reported(e, run);
   if (e.actions("publish").empty()) return;
   for (int worker = 0; worker < std::ssize(e.remainders); ++worker)
     if (keeps_subscription(e, worker)) worker_is_notified(e, worker);

@@ -108,6 +108,10 @@ void Interpreter::on_answer(const SendAnswer& answer) {
 void Interpreter::on_missed(const Missed& loss) {
   static const Step kMissed{"missed"};
   if (recorder_.is_audited) return;
+  // Each activation gets a report, so a segment for it would change the state whenever that is inspected.
+  if (recorder_.is_entity(worker_))
+    return recorder_.write(
+        [&](History&, Moment now) { object_->notified = std::min(object_->notified, now); });
   const auto cursor = begin_run(kMissed, 0, false);
   const auto& segment = segment_of(*cursor);
   recorder_.write([&](History& history, Moment) { history.reports.push_back({loss, &segment}); });

@@ -25,6 +25,10 @@ bool Interpreter::fits(const Cursor& cursor, const Step& step) const {
   if (step.is("call call_all") && recorder_.target_of(step) <= worker_) return false;
   if (step.is(kChildVerbs) && recorder_.target_of(step) < worker_) return false;
   if (step.is("ask remind") && !object_->is_durable) return false;
+  if (step.is("stop") && step.has("erase") && Step{step.text("by")}.is("prefix tag")) return false;
+  // There it acts as `throw` does.
+  if (step.is("stop_self") && !step.has("erase") && object_->is_durable && recorder_.is_entity(worker_))
+    return false;
   if (step.is("error")) return cursor.run.is_handler && form != "sure";
   if (step.is("drop")) return form == "reply";
   if (step.is("spoil") && (!object_->is_durable || cursor.run.cause == 0)) return false;
@@ -111,7 +115,12 @@ void Interpreter::manage_child(Cursor& cursor, Action& action) {
            : step.is("start")                          ? ctx().start_child(specs.front())
            : step.has("ordinary")                      ? ctx().ensure_children(specs)
                                                        : ctx().ensure_child(specs.front()));
-  } else if (const auto by = step.text("by"); step.is("stop")) {
+  } else if (const auto by = step.text("by"); step.is("stop") && step.has("erase")) {
+    expect(cursor, action,
+           by == "ids"      ? ctx().erase_children(std::vector{id})
+           : by == "parent" ? ctx().erase_children_of(id)
+                            : ctx().erase_child(id));
+  } else if (step.is("stop")) {
     expect(cursor, action,
            by == "ids"      ? ctx().stop_children(std::vector{id})
            : by == "prefix" ? ctx().stop_by_prefix(id)
@@ -165,7 +174,7 @@ void Interpreter::set_callback(Action& action) {
     });
     timers_.emplace_back(*own, &action);
   }
-  if (step.is("post")) ctx().handle().post(run);
+  if (step.is("post")) static_cast<void>(ctx().handle().post(run));
   if (step.is("spawn")) spawn(await_and_drop(run_as_coroutine(begin_run(step, action.number, false))));
   if (step.is("monitor"))
     monitors_.emplace_back(step.has("children") ? ctx().monitor_children(on_news)
@@ -184,7 +193,7 @@ void Interpreter::change_self(Action& action) {
   if (step.is("subscribe")) ctx().subscribe(kTopic);
   if (step.is("unsubscribe")) ctx().unsubscribe(kTopic);
   if (step.is("finish")) ctx().finish();
-  if (step.is("stop_self")) ctx().stop_self();
+  if (step.is("stop_self")) step.has("erase") ? ctx().erase_self() : ctx().stop_self();
   if (step.is("look")) check_context();
   if (step.is("throw")) throw std::runtime_error("thrown by " + describe(action));
   auto& callbacks = step.is("cancel") ? timers_ : monitors_;

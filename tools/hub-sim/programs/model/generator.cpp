@@ -1,5 +1,5 @@
 // Draws a program from a seed. Each seed switches about half of the features off, so that the others meet
-// often, and half of the seeds have no faults.
+// often, and half of the seeds have no faults. Independently, half of them set no option of the hub.
 #include <algorithm>
 #include <span>
 
@@ -61,7 +61,8 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
 
 class Generator {
  public:
-  explicit Generator(std::uint64_t seed) : rng_(seed), has_faults_(seed % 2 == 0) {}
+  explicit Generator(std::uint64_t seed)
+      : rng_(seed), has_faults_(seed % 2 == 0), has_defaults_(seed % 4 < 2) {}
 
   Program program() {
     std::vector<Step> steps{cluster(), config()};
@@ -71,7 +72,7 @@ class Generator {
     for (int number = 0; number < workers_; ++number)
       if (is_keeper(number) || rng_.chance(is_of_theme("ensure") ? 0.7 : 0.95))
         steps.push_back({"ensure", {{"to", std::to_string(number)}, {"awaited", ""}}});
-    if (is_of_theme("crowd") || rng_.chance(0.05)) add_crowd(steps);
+    if (!has_defaults_ && (is_of_theme("crowd") || rng_.chance(0.05))) add_crowd(steps);
     if (workflows_ > 0 && rng_.chance(0.8)) steps.push_back({"begin", {{"sent", ""}}});
     if (is_of_theme("listen")) add_listeners(steps);
     for (int left = between(5, 30); left > 0; --left) {
@@ -129,6 +130,7 @@ class Generator {
 
   Step config() {
     Step step{"config"};
+    if (has_defaults_) return step;
     if (offer(step, "migration", 0.8, {"hot_swap"})) offer(step, "migration.confirm_handover", 0.5, {"true"});
     if (offer(step, "redundancy", 0.6, {"replication"}) && rng_.chance(0.8))
       step.options["redundancy.model"] = "active_passive";
@@ -150,11 +152,12 @@ class Generator {
       offer(step, name, 0.4, {"0.01", "0.05"});
     for (const auto* name : {"reset", "host_pipe_break", "host_crash", "worker_hang"})
       offer(step, name, 0.3, {"0.003", "0.01"});
+    offer(step, "store_write_cost", 0.2, {"2ms", "10ms"});
+    if (has_defaults_) return step;
     offer(step, "call_memory", 0.2, {"1", "3"});
     if (offer(step, "mailbox_limit", 0.2, {"2", "5"})) offer(step, "mailbox_policy", 1, {"drop_oldest"});
     offer(step, "topic_buffer_bytes", 0.2, {"1024", "4096", "2000000"});
     offer(step, "link_ring_bytes", 0.1, {"1048576"});
-    offer(step, "store_write_cost", 0.2, {"2ms", "10ms"});
     offer(step, "inbox_limit", 0.2, {"1", "3"});
     offer(step, "activation_rate", 0.1, {"8", "40"});
     return step;
@@ -168,7 +171,7 @@ class Generator {
       if (step.has("durable") && !is_keeper(number)) offer(step, "expire", 0.4, {"100", "500", "3000"});
     } else if (!is_keeper(number)) {
       offer(step, "restart", 0.6, step.has("durable") ? Words{"transient"} : Words{"transient", "temporary"});
-      offer(step, "max_restarts", 0.3, {"0", "1"});
+      if (!has_defaults_) offer(step, "max_restarts", 0.5, {"0", "1", "5"});
       offer(step, "tagged", 0.6);
       if (number > 0 &&
           offer(step, "parent", 0.8, {std::to_string(number - 1), std::to_string(between(0, number - 1))}) &&
@@ -360,6 +363,7 @@ class Generator {
       if (may_wait && next.is("call ensure stop migrate") && rng_.chance(0.6)) steps.push_back({"await"});
     }
     if (Step end{pick(kEndSteps)}; !end.verb.empty() && !(end.is("stop_self") && is_keeper(worker))) {
+      if (end.is("stop_self") && rng_.chance(0.6)) end.options["erase"];
       // Most fail once, so that their retry succeeds.
       if (rng_.chance(0.85))
         end.options["only"] = std::to_string(between(1, is_hook || rng_.chance(0.3) ? 3 : 1));
@@ -369,7 +373,7 @@ class Generator {
   }
 
   Step step_of(const std::string& verb, int worker, int depth) {
-    Step step{is_keeper(worker) && Step{verb}.is("start stop") ? "restart" : verb};
+    Step step{is_keeper(worker) && verb == "start" ? "restart" : verb};
     const Words delays{"1", "3", "10", "30", "100", "250"};
     if (step.is(
             "call call_all cast send ask publish start ensure stop restart migrate metadata monitor inspect"))
@@ -386,6 +390,8 @@ class Generator {
       offer(step, "ordinary", 0.1), offer(step, "timeout", 0.3, {"2", "20", "300"});
     if (step.is("start")) offer(step, "rollback", 0.4);
     if (step.is("stop") && depth > 0) offer(step, "by", 0.5, {"ids", "prefix", "parent", "tag"});
+    if (step.is("stop") && !is_keeper(worker) && !Step{step.text("by")}.is("prefix tag") && rng_.chance(0.7))
+      step.options["erase"];
     if (step.is("gate")) offer(step, "foreign", 0.5);
     if (step.is("spoil")) offer(step, "large", 0.5), offer(step, "only", 0.5, {"1"});
     if (step.is("monitor")) offer(step, "children", 0.5);
@@ -414,6 +420,7 @@ class Generator {
 
   sim::Rng rng_;
   const bool has_faults_;
+  const bool has_defaults_;
   const std::string theme_ = rng_.pick(kThemes);
   /// In a large cluster, some members are not needed to confirm a request.
   const int nodes_ = is_of_theme("large_cluster") ? between(3, 5) : between(1, 3);

@@ -37,8 +37,9 @@ struct Object {
   bool is_new = false;           ///< the version of its class
   std::optional<StopReason> stop_reason{};
   Moment began = kNotYet;
-  Moment stopped = kNotYet;  ///< its on_stop
-  Moment ended = kNotYet;    ///< its destructor
+  Moment notified = kNotYet;  ///< of an entity: its first report of missed publications
+  Moment stopped = kNotYet;   ///< its on_stop
+  Moment ended = kNotYet;     ///< its destructor
 };
 
 enum class Ending : std::uint8_t { none, returned, error, dropped, threw };

@@ -74,11 +74,11 @@ std::vector<ChildSpec> Recorder::specs_of(const Action& start) const {
     spec.restart = worker.text("restart") == "temporary" ? Restart::temporary : Restart::transient;
   if (worker.text("executor") == "dedicated") spec.executor = Executor::dedicated;
   if (worker.has("tagged")) spec.tag = kTag;
-  spec.max_restarts = worker.number("max_restarts", 5);
+  if (worker.has("max_restarts")) spec.max_restarts = worker.number("max_restarts");
   if (worker.has("idle")) spec.passivate_after = std::chrono::milliseconds(worker.number("idle"));
   if (const int parent = parent_of(start.worker); parent >= 0) spec.parent = id_of(parent);
-  spec.crashes_with_parent = !spec.parent.empty() && worker.has("crashes_with_parent");
   spec.durable = starts_durable(start);
+  spec.crashes_with_parent = !spec.parent.empty() && !spec.durable && worker.has("crashes_with_parent");
   spec.hosted = worker.text("executor") == "process";
   if (program.config("distribution") == "guided") {
     const int nodes = program.root.part("cluster").number("nodes", 1);
