@@ -34,7 +34,7 @@ add_library(ph_test_support OBJECT ${support_sources} "${CMAKE_CURRENT_BINARY_DI
 set_target_properties(ph_test_support PROPERTIES UNITY_BUILD OFF)
 set_source_files_properties(support/seat_model.cpp PROPERTIES COMPILE_OPTIONS -O2)  # it plays millions of steps
 target_include_directories(ph_test_support PUBLIC "${PROJECT_SOURCE_DIR}")
-target_compile_definitions(ph_test_support PUBLIC PROCESSHUB_VERSION="${PROJECT_VERSION}" PROCESSHUB_EXECUTOR_PROCESS)
+target_compile_definitions(ph_test_support PUBLIC PROCESSHUB_VERSION="${PROJECT_VERSION}")
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   target_compile_definitions(ph_test_support PUBLIC PH_EMULATED)
 endif()
@@ -261,7 +261,6 @@ if(NOT PROCESSHUB_SANITIZE STREQUAL "thread" AND NOT CMAKE_CROSSCOMPILING)
   set_source_files_properties(programs/ordinary_code/newest_standard_test.cpp PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -std=c++26)
   ph_executable(ordinary_code SOURCES ${ordinary_sources} LIBS processhub::processhub doctest::doctest)
-  target_compile_definitions(ordinary_code PRIVATE PROCESSHUB_API_LEVEL=5)
   # One worker has a handler with the name of a virtual function.
   target_compile_options(ordinary_code PRIVATE ${ph_test_options} -fsanitize=address -Wno-overloaded-virtual)
   target_link_options(ordinary_code PRIVATE -fsanitize=address)

@@ -84,7 +84,7 @@ struct Lab : HostedHub {
     start({.id = id, .type = "vandal", .durable = durable});
     const auto pid = std::stoi(hub->call_raw(id, "pid", {}, CallOptions{kPatience}).get().value());
     auto answer = hub->call_raw(id, message, std::move(bytes), CallOptions{kPatience}).get();
-    REQUIRE(hub->stop_child(id).get());
+    REQUIRE(hub->erase_child(id).get());
     REQUIRE(total("bystander") == 1);
     // A forged result leaves the host out of step, and it could die in the next worker's start.
     if (test::has_process(pid)) ::kill(pid, SIGKILL);

@@ -174,7 +174,7 @@ void check_leave(const Diaries& diaries, const Names& left, const std::string& g
 std::string owner_of(const std::string& id, const Names& nodes) {
   processhub::HubView view;
   for (const auto& name : nodes) view.members.push_back({processhub::NodeId::of(name, 1), 1.0, {}, {}});
-  const auto distribution = std::move(processhub::make_rendezvous({}).value());
+  const auto distribution = processhub::make_rendezvous({}).value();
   distribution->prepare(view);
   std::vector<processhub::NodeId> owners;
   distribution->owners({id, processhub::hash64(id)}, 1, owners);

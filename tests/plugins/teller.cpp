@@ -14,7 +14,6 @@ struct Withdraw {
 };
 struct SetBusy {
   bool busy = false;
-  bool forgotten = false;  // for the warning
   PROCESSHUB_FIELDS(busy)
 };
 /// Calls a teller, which calls the next one, and so on.

@@ -73,7 +73,7 @@ TEST_CASE("durable starts: a start that another node stops ends with `stopped`, 
     cluster.faults().worker.start_max = 2s;
     const auto& start = cluster.start("a", {{.id = "child", .type = "ledger", .durable = durable}});
     REQUIRE(cluster.run_until([&] { return cluster.node("b").registry().contains("child"); }, 1s));
-    cluster.stop("b", protocol::event::Select::ids, {"child"});
+    cluster.erase("b", protocol::event::Select::ids, {"child"});
     CHECK(starts.outcome(start) == "stopped");
     starts.comes_to_rest();
   }

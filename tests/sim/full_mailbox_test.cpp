@@ -41,7 +41,8 @@ struct Turns final : ClusterObserver {
 };
 
 struct World {
-  World() : cluster({1, {}, {}, {}, 1h}) {
+  /// The worker is stuck in a turn, so it could not hand over a state.
+  World() : cluster({1, {}, {.migration = {"cold_swap", {{"handover", "false"}}}}, {}, 1h}) {
     cluster.observe(turns);
     cluster.add_node("a", {"b"});
     cluster.add_node("b", {"a"});

@@ -36,7 +36,7 @@ double seconds_until_all_know(std::size_t nodes) {
   const auto begin = cluster.now();
   REQUIRE(cluster.update_metadata("node-0", "x", {{"told", "yes"}}));
   const auto knows = [&](const std::string& name) {
-    return cluster.lookup(name, "x")->spec.metadata.contains("told");
+    return cluster.lookup(name, "x").value().spec.metadata.contains("told");
   };
   while (!std::all_of(names.begin(), names.end(), knows) && cluster.now() < begin + 30s)
     cluster.run_for(50ms);

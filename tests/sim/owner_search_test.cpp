@@ -190,7 +190,7 @@ TEST_CASE("children of a type that some nodes have are compared with newcomers t
 
   ph::HubView view;
   for (const auto* name : {"c", "d"}) view.members.push_back({ph::NodeId::of(name, 1), 1.0, {}, {}});
-  const auto both = std::move(ph::make_rendezvous({}).value());
+  const auto both = ph::make_rendezvous({}).value();
   both->prepare(view);
   std::map<std::string, std::string> expected;
   for (int i = 1; i <= 20; ++i) {

@@ -27,7 +27,8 @@ struct Tally : Worker {
 
 struct Nodes : testing::Cluster {
   explicit Nodes(const std::string& config = {})
-      : Cluster({.types = WorkerTypes().add<Tally>("tally").entity<Tally>("visit", {.idle = 1h}),
+      : Cluster({.types =
+                     WorkerTypes().add<Tally>("tally").entity<Tally>("visit", {.durable = false, .idle = 1h}),
                  .config = HubConfig::from_text("registry_file = simulated\n" + config).value()}) {
     add_nodes(names);
     REQUIRE(settle());
@@ -86,10 +87,10 @@ TEST_CASE("registry file: families and stopped static children stay as they were
                         {.id = "once", .type = "tally", .restart = Restart::temporary}}));
   REQUIRE(nodes.stop("a", {"stopped"}));
   for (int round = 0; round < 3; ++round) {
-    const auto before = nodes.lookup("a", "member")->instances.at(0).generation;
+    const auto before = nodes.lookup("a", "member").value().instances.at(0).generation;
     nodes.kill_and_restart_all();
     CHECK(nodes.ids() == Names{"kept", "member", "parent"});
-    CHECK(before.epoch < nodes.lookup("a", "member")->instances.at(0).generation.epoch);
+    CHECK(before.epoch < nodes.lookup("a", "member").value().instances.at(0).generation.epoch);
   }
 }
 
@@ -102,13 +103,13 @@ TEST_CASE("registry file: a temporary static child runs again after each full st
   }
 }
 
-TEST_CASE("registry file: a full stop is no crash of a parent, but the death of its node is") {
+TEST_CASE(
+    "registry file: a durable child of an ordinary parent survives full stops, and the death of its parent's "
+    "node") {
   for (const std::string parent : {"p", "q", "r", "s"}) {
     Nodes nodes;
     REQUIRE(nodes.start("a", {{.id = parent, .type = "tally"}}));
-    ChildSpec books{.id = "books", .type = "tally", .parent = parent, .crashes_with_parent = true};
-    books.durable = true;
-    REQUIRE(nodes.start("a", {books}));
+    REQUIRE(nodes.start("a", {{.id = "books", .type = "tally", .parent = parent, .durable = true}}));
     REQUIRE(nodes.call<int>("a", "books", Add{7}));
     for (int round = 0; round < 2; ++round) {
       nodes.kill_and_restart_all();
@@ -117,7 +118,7 @@ TEST_CASE("registry file: a full stop is no crash of a parent, but the death of 
     const auto victim = nodes.runs_on(parent).at(0);
     nodes.crash(victim);
     REQUIRE(nodes.settle());
-    CHECK_FALSE(nodes.lookup(victim == "a" ? "b" : "a", "books"));
+    CHECK(nodes.call<int>(victim == "a" ? "b" : "a", "books", Add{}).value() == 7);
   }
 }
 

@@ -139,14 +139,14 @@ TEST_CASE("request order: the timeout of a stop names what each child waited for
         "'below' did not stop in time: it waited for its worker to end (c)");
 }
 
-TEST_CASE("promises: a call to a failed durable child waits for its timeout") {
+TEST_CASE("promises: a call to a failed durable child ends at once") {
   ProbeCluster lab({.config = {.max_restarts = 0}});
   lab.start({.id = "x", .durable = true});
   lab.cast("a", "x", "throw");
   lab.cluster.run_for(2s);
   const auto& call = lab.call("a", "x", Read{}, 3s);
   CHECK(lab.outcome(call) == "stopped");
-  CHECK(call.completed - call.issued > 2s);
+  CHECK(call.completed - call.issued < 100ms);
 }
 
 }  // namespace request_order_test

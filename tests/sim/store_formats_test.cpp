@@ -43,7 +43,7 @@ class Bell : public Worker {
     for (int number = 0; number < m.count; ++number) ctx().send(m.to, Ring{number}, {.after = m.after});
   }
   void remind(const Remind& m) { ctx().remind("ring", ctx().now() + m.after, Ring{}); }
-  void quit(const Quit& /*unused*/) { ctx().stop_self(); }
+  void quit(const Quit& /*unused*/) { ctx().erase_self(); }
 
   std::vector<int>& rung_;
   Ring last_{};
@@ -134,18 +134,18 @@ TEST_CASE("store formats: messages with the same delay keep their order") {
   });
 }
 
-TEST_CASE("store formats: a stop discards the delayed messages that were sent before it") {
+TEST_CASE("store formats: an erase discards the delayed messages that were sent before it") {
   with_each_format_and_clock([](Tower& tower) {
     tower.start_child("child");
     for (const auto* id : {"child", "bell/stopped", "bell/quits"}) tower.send(id, 10s);
     tower.cluster.run_for(5s);
-    tower.await(tower.cluster.stop("a", protocol::event::Select::ids, {"child", "bell/stopped"}));
+    tower.await(tower.cluster.erase("a", protocol::event::Select::ids, {"child", "bell/stopped"}));
     tower.start_child("child");
     tower.check_rings_after(10s, [&] { tower.call("bell/sender", Relay{"bell/quits", 10s, 1, true}); });
   });
 }
 
-TEST_CASE("store formats: a stop that is handled late discards only earlier delayed messages") {
+TEST_CASE("store formats: an erase that is handled late discards only earlier delayed messages") {
   for (const std::uint32_t format : {2U, 3U}) {
     for (const std::string id : {"bell/1", "child"}) {
       INFO("format " << format << ", " << id);

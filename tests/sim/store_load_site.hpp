@@ -106,7 +106,8 @@ inline ClusterOptions options_with(HubConfig config) {
   ClusterOptions options{
       .config = std::move(config), .classes = std::make_shared<UserClasses>(), .store = true};
   options.classes->types.workflow<Errand>("errand");
-  options.classes->types.entity<Tally>("tally", {.durable = true, .idle = 10min}).entity<Tally>("scrap", {});
+  options.classes->types.entity<Tally>("tally", {.durable = true, .idle = 10min})
+      .entity<Tally>("scrap", {.durable = false});
   return options;
 }
 

@@ -31,7 +31,7 @@ TEST_CASE(
   };
   REQUIRE(done(cluster.start("a", {{.id = "vault", .type = "vault", .durable = true}})));
   for (const auto* id : {"vault", "static", "account/1", "account/2"}) REQUIRE(deposit(id));
-  REQUIRE(done(cluster.stop("a", protocol::event::Select::ids, {"vault", "static", "account/1"})));
+  REQUIRE(done(cluster.erase("a", protocol::event::Select::ids, {"vault", "static", "account/1"})));
 
   const auto& store = cluster.store()->referee;
   cluster.run_for(59min);

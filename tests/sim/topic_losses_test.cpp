@@ -26,6 +26,9 @@ struct Burst {
   int count = 0;
   PROCESSHUB_FIELDS(count)
 };
+struct Look {
+  PROCESSHUB_FIELDS()
+};
 struct Seen {
   std::vector<int> numbers{};
   std::vector<Missed> losses{};
@@ -37,6 +40,7 @@ class Board : public Worker {
  public:
   static void handlers(Handlers<Board>& h) {
     h.on<&Board::item>().on<&Board::missed>().on<&Board::burst>().on<&Board::block>(exclusive);
+    h.on<&Board::look>();
   }
   Seen& state() { return seen; }
   void on_start(StartReason /*reason*/) override { subscribe(); }
@@ -46,6 +50,10 @@ class Board : public Worker {
   void subscribe() { ctx().subscribe("news.>"); }
 
  private:
+  Seen look(Look /*unused*/) {
+    seen.numbers.push_back(0);  // so that an entity has something to save
+    return seen;
+  }
   void item(const Item& m) {
     seen.numbers.push_back(m.n);
     seen.repeated += ctx().topic()->missed;
@@ -124,7 +132,8 @@ struct Bus : testing::Cluster {
         .add<LateBoard>("late")
         .add<TwoStepBoard>("two_step")
         .add<SlowBoard>("slow")
-        .add<RawBoard>("raw");
+        .add<RawBoard>("raw")
+        .entity<Board>("sleeper", {.durable = true, .idle = 1s});
     options.config.migration.name = "hot_swap";
     adjust(options.config);
     return options;
@@ -235,6 +244,20 @@ TEST_CASE("topic losses: a worker that is taken over gets one inexact report") {
   for (int left = 100; left > 0; --left) bus.publish_next(1), bus.publish_next(1, false), bus.run_for(100ms);
   CHECK(bus.seen().losses == std::vector{Missed{.reliable = true}});
   CHECK(bus.seen().numbers.back() == bus.last);
+}
+
+TEST_CASE("topic losses: a durable entity that subscribes again after dormancy gets one inexact report") {
+  Bus bus;
+  const auto losses_at_first_message = [&] {
+    const auto seen = bus.call<Seen>("a", "sleeper/1", Look{}).value();
+    bus.run_for(1min);
+    return seen.losses;
+  };
+  CHECK(losses_at_first_message().empty());
+  bus.publish_next(1);
+  const auto losses = losses_at_first_message();
+  REQUIRE(losses.size() == 1);
+  CHECK_FALSE(losses.front().exact);
 }
 
 TEST_CASE("topic losses: a partition loses nothing that fits the buffer, and the rest is reported") {

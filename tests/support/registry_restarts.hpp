@@ -80,7 +80,7 @@ class RegistryRestarts {
       } else if (rng_.chance(0.3)) {
         await(cluster_.metadata(node.name(), id, live_[id].metadata = {{"n", std::to_string(rng_.next())}}));
       } else {
-        await(cluster_.stop(node.name(), StopBy::ids, {id}));
+        await(cluster_.erase(node.name(), StopBy::ids, {id}));
         stopped_.insert(live_.extract(id).mapped().uid);
       }
       cluster_.run_for(std::chrono::milliseconds(100));

@@ -47,7 +47,7 @@ class Shop : public ph::Worker {
   ph::Result<void> note(const Note& m) {
     state_.notes.push_back(m.text);
     if (m.text == "fail") return ph::Error::of("broken", "the pen is broken");
-    if (m.text == "close") ctx().stop_self();
+    if (m.text == "close") ctx().erase_self();
     if (m.text == "later") ctx().after(milliseconds(1'000), [this] { state_.notes.emplace_back("timer"); });
     if (m.text == "finish") ctx().finish();
     if (m.text == "remind") ctx().remind("note", ctx().now(), Note{"reminded"});

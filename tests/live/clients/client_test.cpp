@@ -69,7 +69,7 @@ TEST_CASE("client: starts, looks up, calls, casts, moves and stops children as a
   REQUIRE(started.ok());
   REQUIRE(started->first() != nullptr);
   CHECK(started->first()->instances.size() == 1);
-  CHECK(client.start_child(spec).get()->first()->error->code == ErrorCode::already_started);
+  CHECK(client.start_child(spec).get().error().code == ErrorCode::already_started);
 
   REQUIRE(client.cast("x", Add{2}).ok());
   auto total = client.call<Total>("x", Add{3}).get();
@@ -91,12 +91,12 @@ TEST_CASE("client: starts, looks up, calls, casts, moves and stops children as a
   CHECK(nodes->size() == 3);
   CHECK(client.list().get()->size() == 1);
   CHECK(client.update_metadata("x", {{"n", "1"}}).get().ok());
-  CHECK(client.lookup("x").get()->spec.metadata == Metadata{{"n", "1"}});
+  CHECK(client.lookup("x").get().value().spec.metadata == Metadata{{"n", "1"}});
 
   const std::string elsewhere = place->node == "a" ? "b" : "a";
   CHECK(client.migrate("x", elsewhere).get().ok());
-  CHECK(client.call<Place>("x", Where{}).get()->node == elsewhere);
-  CHECK(client.stop_child("x").get()->status == CallStatus::ok);
+  CHECK(client.call<Place>("x", Where{}).get().value().node == elsewhere);
+  CHECK(client.stop_child("x").get().value().status == CallStatus::ok);
 }
 
 TEST_CASE("client: a list of thousands comes in pages and is given as one") {
@@ -109,7 +109,7 @@ TEST_CASE("client: a list of thousands comes in pages and is given as one") {
     specs[i].type = "counter";
     specs[i].parent = i > 0 ? "c10000" : "";
   }
-  REQUIRE(client.start_children(specs).get()->status == CallStatus::ok);
+  REQUIRE(client.start_children(specs).get().value().status == CallStatus::ok);
   const auto all = client.list().get();
   REQUIRE_MESSAGE(all.ok(), all.error().message);
   REQUIRE(all->size() == specs.size());
@@ -137,7 +137,7 @@ TEST_CASE(
 
   specs.back() = {.id = "c", .type = "counter", .args = std::string(15U << 20, 'x')};  // over half a message
   const auto started = client.start_children(specs, {.timeout = 100s}).get();
-  REQUIRE_MESSAGE(started.ok(), started.error().message);
+  REQUIRE_MESSAGE(started.has_report(), started.error().message);
   CHECK(started->status == CallStatus::partial);
   CHECK(started->children.size() == specs.size());
   CHECK(started->ids().size() == kPart);
@@ -168,7 +168,7 @@ TEST_CASE("client: a broadcast reaches every child with the tag, wherever it run
     specs[i].type = "counter";
     specs[i].tag = i == 0 ? "blue" : "red";
   }
-  REQUIRE(client.start_children(specs).get()->status == CallStatus::ok);
+  REQUIRE(client.start_children(specs).get().value().status == CallStatus::ok);
   REQUIRE(client.broadcast("red", Add{3}).ok());
   const auto total = [&](std::size_t i) { return client.call<Total>(specs[i].id, Get{}).get()->total; };
   for (std::size_t i = 1; i < specs.size(); ++i) CHECK(eventually([&] { return total(i) == 3; }));
@@ -186,7 +186,7 @@ TEST_CASE("client: every error says what became of the message") {
   CHECK(code(client.call<Total>("c0", Crash{}).get()) == ErrorCode::worker_crashed);
   CHECK(code(client.call_raw("c0", "nonsense", {}).get()) == ErrorCode::no_such_message);
   CHECK(code(client.call<Total>("c0", Sleep{300}, 30ms).get()) == ErrorCode::timeout);
-  CHECK(client.ask("nonsense", {}).get()->code == ErrorCode::invalid);
+  CHECK(client.ask("nonsense", {}).get().value().code == ErrorCode::invalid);
   CHECK(delivered(ErrorCode::no_such_child) == Delivered::no);
   CHECK(delivered(ErrorCode::worker_crashed) == Delivered::yes);
   CHECK(delivered(ErrorCode::timeout) == Delivered::unknown);

@@ -140,7 +140,7 @@ def send(client, has_store):
     while client.request('messages')['messages']:
         check('sent messages are handled', time.monotonic() < deadline)
     check('but not the delayed one', client.call('inbox', 'get') == {'total': 2})
-    client.stop('inbox')
+    client.erase('inbox')
 
 
 def main():

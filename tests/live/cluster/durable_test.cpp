@@ -86,7 +86,7 @@ TEST_CASE(
   for (std::size_t round = 0; round < from_environment("PH_DURABLE_ROUNDS", 3); ++round) {
     REQUIRE(cluster.ask("a", {"start", "bob", "--type", "ledger", "--durable"}).exit == 0);
     load.await_answers();
-    REQUIRE(cluster.ask("a", {"stop", "bob"}).exit == 0);
+    REQUIRE(cluster.ask("a", {"erase", "bob"}).exit == 0);
     for (const auto& name : names) cluster.process(name).send_signal(SIGKILL);
     for (const auto& name : names) cluster.kill(name);
     std::rotate(names.begin(), names.begin() + 1, names.end());  // another one is the first
@@ -142,7 +142,7 @@ TEST_CASE("durable: a child of a file goes on from its state, with the args that
   CHECK(start_of_till(cluster) == 50);
 }
 
-TEST_CASE("durable: a file that gives it another type, or makes it plain, is followed with apply") {
+TEST_CASE("durable: a file that gives it another type, or makes it plain, is followed only after an erase") {
   for (const std::string section : {"type = ledger\ndurable = true\n", "type = counter\n"}) {
     CAPTURE(section);
     const bool stays_durable = section.find("durable") != std::string::npos;
@@ -153,9 +153,12 @@ TEST_CASE("durable: a file that gives it another type, or makes it plain, is fol
     cluster.kill("a");
     cluster.start("a", {"--config", cluster.directory().write("edited.ini", "[child.till]\n" + section)});
     REQUIRE(eventually(
-        [&] { return cluster.log("a").find("differs from this node's config file") != std::string::npos; }));
+        [&] { return cluster.log("a").find("would discard the stored state") != std::string::npos; }));
     const auto applied = cluster.ask("a", {"apply", "--yes"});
-    REQUIRE_MESSAGE(applied.exit == 0, applied.err);
+    CHECK_MESSAGE((applied.exit == 1 && applied.err.contains("hubctl erase")), applied.err);
+    CHECK(total_of_till(cluster) == 5);
+    REQUIRE(cluster.ask("a", {"erase", "till"}).exit == 0);
+    REQUIRE(cluster.ask("a", {"apply", "--yes"}).exit == 0);
     CHECK(eventually([&] {
       const auto till = cluster.query("a", {"lookup", "till"});
       return till.is_object() && till.value("type", "") == (stays_durable ? "ledger" : "counter") &&

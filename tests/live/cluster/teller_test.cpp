@@ -52,16 +52,6 @@ TEST_CASE("plugin options: hubd refuses a wrong, unknown or missing one with its
   CHECK_MESSAGE((has(missing, "n.ini:2: ") && has(missing, "balance is not set")), missing);
 }
 
-TEST_CASE_FIXTURE(Tellers, "omitted members: a start and hubd --check warn of them") {
-  const std::string warning = "SetBusy has a member that its list of fields (busy) omits";
-  CHECK(cluster.logs("a", warning));
-  const auto checked =
-      live::run_program({live::program_path("hubd"), "--check", "--listen=tcp://127.0.0.1:0", "--plugin",
-                         live::program_path("libteller.so"), "--plugin.teller.balance=1"});
-  CHECK(checked.exit == 0);
-  CHECK_MESSAGE(has(checked.err, warning), checked.err);
-}
-
 TEST_CASE_FIXTURE(Tellers, "reason: hubctl and Python show the handler's own code") {
   const auto failure = cluster.ask("a", {"call", "tb", "withdraw", R"({"amount": 101})"}).json();
   CHECK(failure == Json{{"code", "invalid"},

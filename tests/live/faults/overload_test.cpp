@@ -189,7 +189,7 @@ TEST_CASE("overload: messages of 64 MiB arrive exactly, and nobody is suspected 
     ++others;
   }
   REQUIRE_MESSAGE(fetched.get().ok(), fetched.get().error().message);
-  CHECK_MESSAGE(fetched.get()->exact, fetched.get()->error);
+  CHECK_MESSAGE(fetched.get().value().exact, fetched.get().value().error);
   CHECK(others > 0);
   const auto too_long = world.client->call<Fetched>("on-a", Fetch{"on-b", 65 * kMiB}, 60s).get();
   REQUIRE(too_long.ok());

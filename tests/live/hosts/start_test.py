@@ -117,7 +117,7 @@ class StartTest(HostsTest):
         (self.folder / 'broken-a').touch()
         os.kill(*self.hosts_on('a'), signal.SIGKILL)
         self.await_doctor('host_start')
-        self.client.stop('stops')
+        self.client.erase('stops')
         (self.folder / 'broken-a').unlink()
         self.assertEqual(self.call('waits', 'add', by=0), 7)
 

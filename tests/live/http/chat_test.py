@@ -31,7 +31,7 @@ class ChatTest(NodesTest):
         if browser.program() is None:
             self.skipTest('there is no chromium')
         origin, self.said = self.serve_page(), []
-        flags = plugin('chat'), f'--gateway_origin={origin}'
+        flags = plugin('chat'), f'--gateway_origin={origin}', '--gateway_json=plain'
         for name in 'ab':
             self.start(name, *flags)
         ports = {name: url.rsplit(':', 1)[1] for name, url in self.urls.items()}

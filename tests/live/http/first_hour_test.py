@@ -38,8 +38,7 @@ class FirstHourTest(OrdersTest):
                     client.list(metadata={'password': guess})
 
     def test_a_send_that_nobody_will_handle_warns(self):
-        self.start_counters('[entity.counter]\n')
-        eventually(lambda: "the entity type 'counter' has a state but is not durable" in self.log('a'))
+        self.start_counters('[entity.counter]\ndurable = false\n')
         self.hubctl('start', 'plain', '--type', 'counter')
         for id, why in {'stok/1': "no node declares the entity type 'stok'",
                         'counter/1': "'counter' is not durable",
@@ -51,13 +50,13 @@ class FirstHourTest(OrdersTest):
         self.assertEqual([processhub.unescape_key(processhub.escape_key(text)) for text in ('', '%', 'é /')],
                          ['', '%', 'é /'])
 
-    def test_a_stop_says_what_it_erases_and_a_prefix_spares_entities(self):
+    def test_an_erase_says_what_it_erases_and_a_prefix_spares_entities(self):
         self.start_counters()
         self.hubctl('start', 'top', '--type', 'counter')
         self.hubctl('start', 'middle', '--type', 'counter', '--parent', 'top')
         self.hubctl('start', 'books', '--type', 'counter', '--parent', 'middle', '--durable')
         self.assertIn("erases the stored state of the durable descendant 'books'",
-                      self.warnings('stop', 'top'))
+                      self.warnings('erase', 'top'))
         self.hubctl('call', 'stock/tea', 'restock', '{"count": 2}')
         self.assertGreater(self.hubctl('lookup', 'stock/tea')['stored']['revision'], 0)
         with processhub.Client([self.addresses['a']]) as client:

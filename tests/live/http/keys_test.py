@@ -56,7 +56,7 @@ class KeysTest(OrdersTest):
 
     def test_pages_and_generated_clients_know_the_headers(self):
         origin = 'http://127.0.0.1:8000'
-        self.start_orders(f'--gateway_origin={origin}')
+        self.start_orders(f'--gateway_origin={origin}', '--gateway_json=plain')
         preflight = self.http('OPTIONS', 'call/order/1/add', Origin=origin)
         self.assertIn('Idempotency-Key', preflight.headers['Access-Control-Allow-Headers'])
         self.assertIn(IGNORED, self.add(1, 'k', Origin=origin).headers['Access-Control-Expose-Headers'])

@@ -15,7 +15,7 @@ class ProxyTest(BehindNginx):
     def setUp(self):
         super().setUp()
         self.start_site(SITE, plugin('orders'), self.tokens(x='rights = call'),
-                        '--gateway_origin=https://shop.example')
+                        '--gateway_origin=https://shop.example', '--gateway_json=plain')
         self.pool = self.enterContext(ThreadPoolExecutor(16))
         self.totals, self.callers = {}, {}
 

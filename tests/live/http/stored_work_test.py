@@ -47,7 +47,7 @@ class StoredWorkTest(NodesTest):
     def test_a_stop_ends_a_sent_handler_that_blocks_its_thread(self):
         self.give('send', 'hang', 'begun')
         eventually((self.folder / 'begun').exists)
-        self.run_tool('hubctl', '--timeout=20s', 'stop', 'clerk/1')
+        self.run_tool('hubctl', '--timeout=20s', 'erase', 'clerk/1')
         self.assertEqual((len(self.tags()), len(self.tags('--dead'))), (0, 1))
 
     def test_a_dead_reminder_is_retried_with_its_call_id(self):

@@ -121,7 +121,7 @@ class Customer {
       while (!sent.get()) sent = client_.send(id_of(number), order_of(number));
       if (number % 10 != 9) static_cast<void>(client_.send(id_of(number), Approve{}));
     }
-    client_.call(id_of(placed_), order_of(placed_), 200ms).get();
+    client_.call(id_of(placed_), order_of(placed_), 200ms).get().ignore();
     placed_ += kAtOnce;
   }
 

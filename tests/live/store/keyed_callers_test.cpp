@@ -148,7 +148,7 @@ class KeyedSoak {
 
   /// The views are read first, because an activation could repair them.
   void audit(const Bills& expected) const {
-    auto client = std::move(processhub::Client::connect({.nodes = {cluster_.control("a")}}).value());
+    auto client = processhub::Client::connect({.nodes = {cluster_.control("a")}}).value();
     CHECK(store_.sql("SELECT id || ' ' || (value ->> 'cents') || ' ' || (value ->> 'charges') "
                      "FROM processhub_views ORDER BY id") == lines_of(expected));
     CHECK(lines_of(find_all(client, {})) == lines_of(expected));

@@ -183,7 +183,7 @@ TEST_CASE("durable: nodes that run put back what a restore has taken from under 
   copy_database(file, file + ".copy");
   start_till(cluster, "new"), start_till(cluster, "newer");
   REQUIRE(cluster.ask("a", {"call", "old", "add", R"({"by": 2})"}).exit == live::done);
-  REQUIRE(cluster.ask("a", {"stop", "gone"}).exit == live::done);
+  REQUIRE(cluster.ask("a", {"erase", "gone"}).exit == live::done);
   const auto copied = processhub::store::Sqlite(file + ".copy").number("SELECT max(heard) FROM nodes");
   REQUIRE(eventually(
       [&] { return processhub::store::Sqlite(file).number("SELECT min(heard) FROM nodes") > copied; }));
@@ -206,7 +206,7 @@ TEST_CASE("durable: an imported child lives on though its parent was just stoppe
           0);
   REQUIRE(cluster.query("a", {"call", "till", "add", R"({"by": 5})"}).at("total") == 5);
   const auto file = cluster.directory().write("export.json", cluster.query("a", {"export"}).dump());
-  REQUIRE(cluster.ask("a", {"stop", "shop"}).exit == live::done);
+  REQUIRE(cluster.ask("a", {"erase", "shop"}).exit == live::done);
   REQUIRE(cluster.ask("a", {"import", file}).exit == live::done);
   REQUIRE(eventually([&] { return has(cluster.log("a"), "but its durable children keep running"); }));
   CHECK(cluster.query("a", {"call", "till", "get"}) == Json{{"total", 5}});

@@ -29,7 +29,7 @@ TEST_CASE("postgresql: under overload, answered calls are stored, refused ones a
   const auto file = cluster.directory().write("node.ini", "[entity.counter]\ndurable = true\n");
   cluster.set_flags({"--config", file, "--store", server.where()}, {});
   cluster.start("a");
-  auto client = std::move(processhub::Client::connect({.nodes = {cluster.endpoint("a")}}).value());
+  auto client = processhub::Client::connect({.nodes = {cluster.endpoint("a")}}).value();
   std::vector<processhub::Future<processhub::Bytes>> calls;
   const auto call = [&](std::chrono::milliseconds timeout) {
     const auto id = "counter/" + std::to_string(calls.size());
@@ -43,7 +43,7 @@ TEST_CASE("postgresql: under overload, answered calls are stored, refused ones a
       "slowly()");
   REQUIRE(eventually(
       [&] {
-        for (int i = 0; i < 1'000; ++i) call(8s);
+        for (int i = 0; i < 1'000; ++i) static_cast<void>(call(8s));
         const auto result = call(200ms).get();
         return !result && result.error().code == processhub::ErrorCode::overloaded && calls.size() > 6'000;
       },

@@ -268,7 +268,7 @@ TEST_CASE("postgresql: after a failover to a standby that lags, children that ru
   start("old"), start("gone");
   server.stop(), server.copy_data_aside(), server.start();
   start("new");
-  REQUIRE(cluster.ask("a", {"stop", "gone"}).exit == 0);
+  REQUIRE(cluster.ask("a", {"erase", "gone"}).exit == 0);
   for (const auto* id : {"old", "new"})
     REQUIRE(cluster.ask("a", {"call", id, "add", R"({"by": 7})"}).exit == 0);
   server.stop(), server.put_data_back(), server.start();

@@ -57,7 +57,7 @@ void make_queries_endless(const EitherStore& database) {
 /// A node limits the time of its queries, which would hide a stop that waits for them.
 void check_close_ends_query(const EitherStore& database) {
   std::atomic<bool> has_begun{false};
-  store::StoreThread thread(std::move(database.open().value()), [](const std::string&) {});
+  store::StoreThread thread(database.open().value(), [](const std::string&) {});
   const auto run = [&](store::Snapshot& reader) {
     reader.read(store::ListEntities{});  // it connects
     has_begun = true;

@@ -100,7 +100,7 @@ class SteadyNode {
                            .entity<Tally>("tally", {.durable = true})
                            .entity<Tally>("visit", {.durable = true, .idle = 1s, .expire_after = 10s})
                            .workflow<Errand>("errand", {.keep = 10s});
-    return std::move(ph::Hub::start(config, types).value());
+    return ph::Hub::start(config, types).value();
   }
 
   /// Returns the 99th percentile of the keyed calls.

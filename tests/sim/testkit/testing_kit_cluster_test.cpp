@@ -160,7 +160,7 @@ TEST_CASE("metadata and children are known on every node") {
   REQUIRE(cluster.start("a", counters(3)));
   REQUIRE(cluster.update_metadata("b", "c1", {{"colour", "red"}}));
   REQUIRE(cluster.settle());
-  CHECK(cluster.lookup("a", "c1")->spec.metadata.at("colour") == "red");
+  CHECK(cluster.lookup("a", "c1").value().spec.metadata.at("colour") == "red");
   CHECK(cluster.list("b").size() == 3);
   CHECK(cluster.nodes("a").size() == 2);
 }
@@ -216,7 +216,8 @@ TEST_CASE("a cast from the node of the active instance goes to the instances tha
   REQUIRE(cluster.settle());
   REQUIRE(cluster.start("a", {counter("c")}));
   REQUIRE(cluster.settle());
-  const std::string active(cluster.lookup("a", "c")->active()->ref.node.name());
+  const auto child = cluster.lookup("a", "c").value();
+  const std::string active(child.active()->ref.node.name());
   const std::string passive = active == "a" ? "b" : "a";
   CHECK(cluster.cast(active, "c", Add{1}, ph::To::all));
   CHECK(cluster.cast(active, "c", Add{10}, ph::To::node(passive)));
@@ -263,11 +264,11 @@ TEST_CASE("what cannot be asked or answered says so") {
   CHECK(cluster.call<Total>("a", "c9", Get{}).error().code == ErrorCode::no_such_child);
   CHECK(cluster.call<Total>("a", "c1", AddLater{10'000}, 2s).error().code == ErrorCode::timeout);
   const auto nobody = cluster.start("a", {{.id = "x", .type = "unknown"}});
-  REQUIRE(nobody);
+  REQUIRE(nobody.has_report());
   REQUIRE(nobody->errors().size() == 1);
   CHECK(has(nobody->errors().front().message, "unknown"));
   const auto faulty = cluster.start("a", {{.id = "y", .type = "faulty"}});
-  REQUIRE(faulty);
+  REQUIRE(faulty.has_report());
   REQUIRE(faulty->errors().size() == 1);
   CHECK(has(faulty->errors().front().message, "no disk"));
 
@@ -295,7 +296,8 @@ TEST_CASE("slips of the test itself are told at once") {
   cluster.add_nodes({"a", "b"});
   CHECK(thrown([&] { cluster.crash("x"); }) == "there is no node 'x'; there are: a b");
   CHECK(thrown([&] { cluster.cut("a", "x"); }) == "there is no node 'x'; there are: a b");
-  CHECK(thrown([&] { cluster.call<Total>("x", "c1", Get{}); }) == "there is no node 'x'; there are: a b");
+  CHECK(thrown([&] { cluster.call<Total>("x", "c1", Get{}).ignore(); }) ==
+        "there is no node 'x'; there are: a b");
   CHECK(has(thrown([&] { cluster.add_node("a"); }), "there is a node 'a' already"));
   CHECK(has(thrown([&] { cluster.faults("los=0.1"); }), "unknown fault option 'los'; there are: delay_min"));
   CHECK(has(thrown([&] { cluster.faults("loss"); }), "write name=value, not 'loss'"));
@@ -339,7 +341,7 @@ TEST_CASE("a worker that breaks its own cluster crashes instead") {
   cluster.add_node("a");
   REQUIRE(cluster.start("a", {{.id = "m", .type = "meddler"}}));
   REQUIRE(cluster.settle());
-  CHECK(has(cluster.lookup("a", "m")->failure, "crash inside a worker's turn"));
+  CHECK(has(cluster.lookup("a", "m").value().failure, "crash inside a worker's turn"));
 }
 
 TEST_CASE("the trace ends with what happened last") {

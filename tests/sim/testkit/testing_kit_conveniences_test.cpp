@@ -39,7 +39,7 @@ struct Stage : ph::testing::Cluster {
   static ph::WorkerTypes types_with(const Scripted::Script& script) {
     const auto make = [script] { return std::make_unique<Scripted>(script); };
     return ph::WorkerTypes()
-        .entity<Scripted>("plain", make)
+        .entity<Scripted>("plain", {.durable = false}, make)
         .entity<Scripted>("kept", {.durable = true}, make);
   }
   std::string run(const std::string& id = "plain/1") {
@@ -174,7 +174,7 @@ TEST_CASE("a test publishes to workers, and subscribes to what they publish") {
   stage.run_for(1s);
   CHECK(*stage.call("a", "child", Note{}) == "child+");
   REQUIRE(heard.messages().size() == 1);
-  CHECK(heard.messages()[0].as<Note>()->text == "hello");
+  CHECK(heard.messages()[0].as<Note>().value().text == "hello");
   CHECK((!stage.publish("a", "in.*", Note{}) && !stage.subscribe("a", "in..")));
 }
 
@@ -195,7 +195,7 @@ TEST_CASE("a worker finds children by their present metadata") {
 TEST_CASE("Executor::process is the same as hosted") {
   Stage stage({});
   REQUIRE(stage.start("a", {{.id = "x", .type = "plain", .executor = ph::Executor::process}}));
-  const auto spec = stage.lookup("a", "x")->spec;
+  const auto spec = stage.lookup("a", "x").value().spec;
   CHECK((spec.hosted && spec.executor == ph::Executor::pooled &&
          to_string(ph::Executor::process) == "process"));
 }

@@ -68,7 +68,7 @@ struct Agent : ph::Worker {
   ph::Result<void> book(const Book& m) {
     if (!shared) shared = ctx().call("agent/slow", Receipt{});
     shared->then([this](const auto&) { ++calls[0]; });
-    ctx().handle().post([this] { ++calls[1]; });
+    CHECK(ctx().handle().post([this] { ++calls[1]; }));
     return verdict(m);
   }
   ph::Task<> receipt(Receipt /*m*/) { co_await ctx().sleep(1s); }
@@ -107,8 +107,9 @@ TEST_CASE("declines: the sends, table entries and answers of earlier messages st
 }
 
 TEST_CASE("declines: an omitted member is rebuilt by on_start") {
-  CHECK(ph::detail::omits_members<ph::Table<int, std::vector<Seats>>>());
-  CHECK_FALSE(ph::detail::omits_members<Books>());
+  std::set<std::string_view> seen;
+  CHECK(ph::detail::omits_members<ph::Table<int, std::vector<Seats>>>(seen));
+  CHECK_FALSE(ph::detail::omits_members<Books>(seen));
   for (const std::uint64_t seed : {1, 2}) {
     ph::testing::Cluster cluster(options(seed));
     cluster.add_node("a");

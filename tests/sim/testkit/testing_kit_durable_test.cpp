@@ -85,7 +85,7 @@ TEST_CASE("durable: a removed child never comes back") {
   World world({"a", "b"});
   auto& cluster = world.cluster;
   REQUIRE(cluster.ensure("a", {durable("ada"), durable("bob")}));
-  REQUIRE(cluster.stop("b", {"ada"}));
+  REQUIRE(cluster.erase("b", {"ada"}));
   cluster.crash("a");
   cluster.crash("b");
   cluster.restart("a");
@@ -196,7 +196,8 @@ TEST_CASE("durable: the sides of a cut do not take a child from each other for e
   cluster.run_for(60s);
   const auto at = cluster.runs_on("ada");
   REQUIRE(at.size() == 1);
-  CHECK(cluster.lookup(at[0], "ada")->active()->generation.epoch <= 3);
+  const auto child = cluster.lookup(at[0], "ada").value();
+  CHECK(child.active()->generation.epoch <= 3);
   CHECK(cluster.call<Book>(at[0], "ada", Book{1}).value().cents == 1);
 }
 

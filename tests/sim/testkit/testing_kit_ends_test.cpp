@@ -110,7 +110,7 @@ TEST_CASE("calls that a crashed worker had handled are not called undelivered, w
   }
   REQUIRE(cluster.cast("caller", "f", Throw{}));
   cluster.run_for(1s);
-  SUBCASE("the child is stopped") { REQUIRE(cluster.stop("caller", {"f"})); }
+  SUBCASE("the child is erased") { REQUIRE(cluster.erase("caller", {"f"})); }
   SUBCASE("they go to a node whose class has no handler for them") {
     cluster.add_node("other");
     cluster.restart("other", ph::WorkerTypes{}.add<Deaf>("fragile"));
@@ -133,7 +133,7 @@ TEST_CASE(
     REQUIRE(cluster.ensure("a", {spec}));
     cluster.run_for(2s);  // both have read its row
     cluster.cut_store("a");
-    cluster.begin_stop("a", {"f"});
+    cluster.begin_erase("a", {"f"});
     cluster.run_for(100ms);
     cluster.crash("a");
     cluster.run_for(2s);
@@ -142,7 +142,7 @@ TEST_CASE(
       REQUIRE(cluster.settle());
     }
     const auto started = cluster.start("b", {spec});
-    CHECK((started && *started));
+    CHECK(started.ok());
   }
 }
 

@@ -20,7 +20,7 @@ struct Member : ph::Worker {
   int total = 0;
 };
 
-/// Each parent has a durable and an ordinary child.
+/// Each parent has two children that crash with it.
 struct Shops {
   Shops(std::uint64_t seed, const std::string& model, const std::vector<std::string>& nodes)
       : cluster(options(seed, model)) {
@@ -31,9 +31,8 @@ struct Shops {
       ph::ChildSpec till{.id = shop + "-till", .type = "member", .parent = shop, .crashes_with_parent = true};
       auto safe = till;
       safe.id = shop + "-safe";
-      safe.durable = model != "active_active";
-      REQUIRE(cluster.ensure(
-          "b", {{.id = shop, .type = "member", .durable = safe.durable && n % 2 == 1}, till, safe}));
+      const bool is_durable = model != "active_active" && n % 2 == 1;
+      REQUIRE(cluster.ensure("b", {{.id = shop, .type = "member", .durable = is_durable}, till, safe}));
     }
     REQUIRE(cluster.settle());
   }

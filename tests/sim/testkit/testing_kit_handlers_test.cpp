@@ -41,7 +41,7 @@ struct Branch : Shop {
   void on_start(ph::StartReason /*why*/) override {
     ++world.starts;
     if (world.plans_at_start) ctx().remind("bonus", ctx().now(), Bonus{});
-    if (ctx().id() == "shop/expired") ctx().stop_self();
+    if (ctx().id() == "shop/expired") ctx().erase_self();
   }
   void on_stop(ph::StopReason /*why*/) override {
     if (ctx().id() == "shop/unflushed") throw std::runtime_error("it cannot flush");
@@ -276,7 +276,7 @@ TEST_CASE("handlers: an entity that makes no progress backs off, and its message
   }
 }
 
-TEST_CASE("handlers: a stop interrupts a handler that hangs") {
+TEST_CASE("handlers: an erase interrupts a handler that hangs") {
   Mall mall;
   for (const auto* id : {"shop/sent", "shop/called", "shop/exclusive"}) REQUIRE(mall.call(id, Note{"one"}));
   mall.send("shop/sent", Sell{1h});
@@ -284,7 +284,7 @@ TEST_CASE("handlers: a stop interrupts a handler that hangs") {
   const auto exclusive = mall.begin("shop/exclusive", Slow{1h});
   const auto queued = mall.begin("shop/exclusive", Note{"before the stop"});
   mall.cluster.run_for(1s);
-  CHECK(mall.cluster.stop("a", {"shop/sent", "shop/called", "shop/exclusive"}).value().status ==
+  CHECK(mall.cluster.erase("a", {"shop/sent", "shop/called", "shop/exclusive"}).value().status ==
         ph::CallStatus::ok);
   CHECK(mall.await(called).error().code == ph::ErrorCode::stopped);
   CHECK(mall.await(queued).error().code == ph::ErrorCode::stopped);

@@ -121,10 +121,10 @@ TEST_CASE("keys: a lost coroutine is unknown each time, and a lost transaction r
   });
 }
 
-TEST_CASE("keys: they outlive a stop and an expiry, and a repeat begins no new entity") {
+TEST_CASE("keys: they outlive an erase and an expiry, and a repeat begins no new entity") {
   Market market;
   for (const auto* id : {"order/1", "quote/1"}) REQUIRE(market.call(id, Add{5}, "k"));
-  REQUIRE(market.cluster.stop("a", {"order/1"}));
+  REQUIRE(market.cluster.erase("a", {"order/1"}));
   market.cluster.run_for(20s);
   for (const auto* id : {"order/1", "quote/1"}) CHECK(market.call(id, Add{5}, "k").value() == 5);
   CHECK(market.outside.starts == 2);

@@ -110,7 +110,7 @@ struct Market {
     ph::WorkerTypes all;
     all.entity<W>("order", {.durable = true, .idle = 2s}, make);
     all.entity<W>("quote", {.durable = true, .idle = 2s, .expire_after = expiry}, make);
-    all.entity<W>("draft", {}, make);
+    all.entity<W>("draft", {.durable = false}, make);
     return all.add<W>("tab", make);
   }
   template <class M>

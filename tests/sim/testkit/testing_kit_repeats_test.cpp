@@ -94,7 +94,7 @@ TEST_CASE("repeats: a call that was handled is not called undelivered because it
       Three stopped(seed, durable);
       const auto kept = stopped.cluster.begin_call<Count>("client", "x", Keep{});
       stopped.await_handler();
-      REQUIRE(stopped.cluster.stop("c", {"x"}));
+      REQUIRE(stopped.cluster.erase("c", {"x"}));
       stopped.check_truth(kept);
 
       Three late(seed, durable);

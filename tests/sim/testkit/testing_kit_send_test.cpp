@@ -43,7 +43,7 @@ TEST_CASE("send: a message waits for a receiver that does not exist or is not du
   desk.cluster.run_for(2h / 60);
   CHECK(desk.notes("book").empty());
   CHECK(desk.cluster.waiting_messages().at(0).attempts == 0);
-  REQUIRE(desk.cluster.stop("a", {"book"}));
+  REQUIRE(desk.cluster.erase("a", {"book"}));
   desk.start_book("book");
   desk.await_inboxes();
   CHECK(desk.notes("book") == Texts{"early"});

@@ -92,7 +92,7 @@ TEST_CASE("transfers: a call that was begun is not handled again by the next chi
     Bank bank(seed, {"a"});
     const auto begun = bank.cluster.begin_call<std::int64_t>("a", "payer", Call{});
     bank.cluster.run_for(40ms);
-    REQUIRE(bank.cluster.stop("a", {"payer"}));
+    REQUIRE(bank.cluster.erase("a", {"payer"}));
     bank.open_accounts();
     CHECK(bank.credited() == 1);
     CHECK(begun.result().error().code == ph::ErrorCode::unknown);

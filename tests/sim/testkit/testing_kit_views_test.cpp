@@ -58,13 +58,13 @@ TEST_CASE("views: a mistake in a query is an error that names it") {
   CHECK(error("order", {}).ends_with("unavailable"));
 }
 
-TEST_CASE("views: a stop deletes the row, of a child too") {
+TEST_CASE("views: an erase deletes the row, of a child too") {
   Market market;
   fill(market);
   market.start_tab("tab-1");
   REQUIRE(market.call("tab-1", Add{3}));
   CHECK(market.found({.equal = {{"cents", 3}}}, "tab") == Ids{"tab-1"});
-  REQUIRE(market.cluster.stop("a", {"order/1", "tab-1"}));
+  REQUIRE(market.cluster.erase("a", {"order/1", "tab-1"}));
   REQUIRE(market.call("order/2", Set{{.status = Status::archived}}));
   CHECK(market.found() == Ids{"order/3"});
   CHECK(market.found({}, "tab").empty());

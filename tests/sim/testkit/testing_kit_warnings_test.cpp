@@ -5,7 +5,6 @@
 
 #include "processhub/processhub.hpp"
 #include "processhub/testing.hpp"
-#include "processhub/workflow.hpp"
 
 namespace testing_kit_warnings_test {
 
@@ -19,7 +18,6 @@ struct Touch { using ph_answer = int; PROCESSHUB_FIELDS() };
 struct Before { int touches = 0; int sum = 0; PROCESSHUB_FIELDS(touches, sum) };
 struct After { int touches = 0; int total = 0; PROCESSHUB_FIELDS(touches, total) };
 struct Unrelated { int others = 0; int touches_ = 0; PROCESSHUB_FIELDS(others, touches_) };
-struct Quote { int id = 0; int cents = 0; PROCESSHUB_FIELDS(id) };
 // clang-format on
 
 template <class State>
@@ -35,17 +33,11 @@ struct Counter : ph::Worker {
   State kept{};
 };
 
-struct Asks {
-  ph::Flow<int> run(ph::Steps& steps, Touch /*input*/) const {
-    co_return (co_await steps.run("quote", [] { return Quote{1, 450}; })).value().id;
-  }
-};
-
 template <class State>
 ph::WorkerTypes types_of() {
   ph::WorkerTypes types;
   types.entity<Counter<State>>("counter", {.durable = true}).template add<Counter<State>>("till");
-  return types.workflow<Asks>("asks");
+  return types;
 }
 
 struct Node : ph::testing::Cluster {
@@ -64,12 +56,14 @@ struct Node : ph::testing::Cluster {
 
 }  // namespace
 
-TEST_CASE("warnings: fields that look renamed are reported once for their type") {
+TEST_CASE("warnings: a field that looks renamed refuses the load, and the record stays") {
   Node node;
-  for (const auto* id : {"counter/1", "counter/2"}) REQUIRE(node.call("a", id, Touch{}));
+  REQUIRE(node.call("a", "counter/1", Touch{}));
   node.restart("a", types_of<After>());
-  for (const auto* id : {"counter/1", "counter/2"}) CHECK(node.call("a", id, Touch{}).value() == 2);
-  CHECK(node.logged("has the unknown field 'sum' and lacks 'total'") == 1);
+  CHECK(node.call("a", "counter/1", Touch{}).error().message.contains("ph_renamed"));
+  CHECK(node.logged("has the unknown field 'sum' and lacks 'total'") >= 1);
+  node.restart("a", types_of<Before>());
+  CHECK(node.call("a", "counter/1", Touch{}).value() == 2);
 }
 
 TEST_CASE("warnings: a refused state is still there for the class that understands it") {
@@ -87,12 +81,6 @@ TEST_CASE("warnings: a stored list with more elements than the class has fields 
   REQUIRE(node.call("a", "counter/1", Touch{}));
   node.restart("a", types_of<Before>());
   CHECK(node.call("a", "counter/1", Touch{}).error().message.find("a list of 3 values") != std::string::npos);
-}
-
-TEST_CASE("warnings: a step's result with an omitted member is reported once") {
-  Node node;
-  for (const auto* id : {"asks/1", "asks/2"}) REQUIRE(node.call("a", id, Touch{}));
-  CHECK(node.logged("Quote has a member that its list of fields (id) omits") == 1);
 }
 
 }  // namespace testing_kit_warnings_test

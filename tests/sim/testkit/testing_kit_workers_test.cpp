@@ -136,7 +136,7 @@ TEST_CASE("a child that crashes too often is failed until it is restarted by han
   }
   REQUIRE(three.cluster.settle());
   CHECK(three.cluster.runs_on("c1").empty());
-  CHECK(three.cluster.lookup("b", "c1")->failure.find("it broke") != std::string::npos);
+  CHECK(three.cluster.lookup("b", "c1").value().failure.find("it broke") != std::string::npos);
   REQUIRE(three.cluster.restart_child("b", "c1"));
   REQUIRE(three.cluster.settle());
   CHECK(three.cluster.runs_on("c1").size() == 1);

@@ -221,6 +221,13 @@ TEST_CASE("a hub that others could reach by accident is refused") {
       0);
 }
 
+TEST_CASE("a gateway for web pages needs a choice of its JSON") {
+  const std::string pages = "gateway = 127.0.0.1:8080\ngateway_origin = https://shop.example\n";
+  CHECK(error_of(pages).starts_with("FILE:2: gateway_origin: a web page rounds integers"));
+  for (const auto* choice : {"gateway_json = plain", "gateway_json = lossless"})
+    CHECK(error_of(pages + choice) == "no error");
+}
+
 TEST_CASE("a file that cannot be read is a system error that names it") {
   const auto missing = NodeConfig::from_file("/no/such/node.ini");
   CHECK(missing.error().code == ErrorCode::system);

@@ -45,7 +45,7 @@ TEST_CASE("plugin options: a flag overrides the environment") {
                                              "PROCESSHUB_PLUGIN_MY_BANK_API_KEY=k"};
   auto draft = config::draft_from_flags(flags.size(), flags.data(), variables.data());
   REQUIRE_MESSAGE(draft, draft.error().message);
-  CHECK(config::finish(std::move(*draft))->plugin_options ==
+  CHECK(config::finish(std::move(*draft)).value().plugin_options ==
         std::map<std::string, std::string>{{"my-bank.api_key", "k"}, {"my-bank.pool", "3"}});
 }
 

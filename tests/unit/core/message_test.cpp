@@ -126,7 +126,7 @@ TEST_CASE("bounded decoding: every kind of msgpack value passes") {
   CHECK(*decode<std::vector<std::int64_t>>(encode(numbers)) == numbers);
   const std::vector<std::int64_t> many(70'000, 5);
   CHECK(*decode<std::vector<std::int64_t>>(encode(many)) == many);
-  CHECK(decode<bool>(bytes({0xc3})));
+  CHECK(decode<bool>(bytes({0xc3})).value());
   CHECK(decode<float>(encode(1.0F)));
   CHECK_NOTHROW(detail::Unpacked(bytes({0xd4, 0x01, 0x02})));
   CHECK_NOTHROW(detail::Unpacked(bytes({0xc7, 0x01, 0x05, 0x02})));

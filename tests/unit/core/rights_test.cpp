@@ -110,8 +110,8 @@ TEST_CASE("rights: no name lets a user reach what another user reaches") {
              other == "a/b"));
     }
   }
-  CHECK(shared->for_user("a|b")->reaches("cart/a|b"));
-  CHECK_FALSE(shared->for_user("a/b")->reaches("cart/a/b"));
+  CHECK(shared->for_user("a|b").value().reaches("cart/a|b"));
+  CHECK_FALSE(shared->for_user("a/b").value().reaches("cart/a/b"));
 }
 
 TEST_CASE("rights: a name cannot lead from one entry into another") {

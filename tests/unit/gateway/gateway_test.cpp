@@ -132,7 +132,8 @@ TEST_CASE("gateway: topics arrive with the names of fields, and a slow reader de
 }
 
 TEST_CASE("gateway: a foreign web page cannot call it") {
-  const Port port([](HubConfig& c) { c.gateway_origins = {"https://Shop.example/"}; });
+  const Port port(
+      [](HubConfig& c) { c.gateway_origins = {"https://Shop.example/"}, c.gateway_json = "plain"; });
   for (const auto* header :
        {"Origin: https://evil.example", "Origin: null", "Sec-Fetch-Site: cross-site", "Host: evil.example"}) {
     const auto answer = port.ask("POST /v1/call/c/add", R"({"by": 1})", {header});
@@ -260,7 +261,7 @@ TEST_CASE("gateway: openapi.json has the fields of each message and answer") {
 TEST_CASE(
     "figures: every message and error is counted by type and name, and a slow stream is timed in full") {
   Port port;
-  for (const auto* name : {"a", "", "b"}) port.hub->call<Item>("shop/a", Item{name}).get();
+  for (const auto* name : {"a", "", "b"}) port.hub->call<Item>("shop/a", Item{name}).get().ignore();
   for (int i = 0; i < 5'000; ++i) REQUIRE(port.hub->cast("c", Add{1}));
   REQUIRE(port.hub->cast_raw("c", "add", "\xa1x"));
   REQUIRE(port.hub->call<Total>("c", Get{}).get());

@@ -160,7 +160,7 @@ void pass_through_javascript(Json& json) {
 struct Boxes : Port {
   Boxes()
       : Port([](HubConfig& c) { c.gateway_json = "lossless", c.gateway_rate = 0; }, {},
-             WorkerTypes().entity<Box>("box")) {}
+             WorkerTypes().entity<Box>("box", {.durable = false})) {}
 };
 
 TEST_CASE("lossless JSON: every field type comes back as it was") {

@@ -167,7 +167,7 @@ TEST_CASE("client reports: the next node neither delivers nor reports what was r
   world.tasks.run();
   const auto resumed =
       std::ranges::find(world.requests.rbegin(), world.requests.rend(), "subscribe", &AdminRequest::verb);
-  CHECK(decode<SubscribeArgs>(resumed->args)->had.at(0).order == 3);
+  CHECK(decode<SubscribeArgs>(resumed->args).value().had.at(0).order == 3);
   world.publish("t", 3, 3);
   world.lose(0, 3, {{"t", 3}});
   world.lose(1, 5, {{"t", 4}});

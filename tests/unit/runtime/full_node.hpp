@@ -80,7 +80,7 @@ class FullNode {
   const HubConfig options_ = listening();
   protocol::HubCore core_{{NodeId::of(options_.name, 1), options_.listen, "tcp://127.0.0.1:2", 7},
                           options_,
-                          std::move(*builtin_strategies().build(options_))};
+                          *builtin_strategies().build(options_)};
   std::uint64_t made_ = 0;
 };
 

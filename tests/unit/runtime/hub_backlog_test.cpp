@@ -76,7 +76,7 @@ TEST_CASE("hub backlog: a slow subscription gets a report of its losses, and the
 
 TEST_CASE("hub backlog: a locked queue refuses events beyond its limit, and the others are all handled") {
   std::atomic<int> handled{0};
-  auto hub = std::move(Hub::start(config(), WorkerTypes{}.add<Dispatching>("dispatching")).value());
+  auto hub = Hub::start(config(), WorkerTypes{}.add<Dispatching>("dispatching")).value();
   REQUIRE(*hub.start_child({.id = "w", .type = "dispatching"}).get());
   hub.on_event("tick", [&](NodeId, const Bytes&) { ++handled; });
   const auto lock = hub.lock("backup").get().value();
@@ -165,7 +165,7 @@ TEST_CASE(
   for (int i = 0; i < 20; ++i) REQUIRE(hub->dispatch("tick", Bytes(1 << 20, 'x'), Scope::local, i % 2));
   await_loop(*hub);
   gate.open();
-  hub.reset();
+  hub->abandon();
   CHECK(handled == 10);
   CHECK(dead_letters == 10);
 }

@@ -141,14 +141,14 @@ TEST_CASE("hub children: the alter hook may say where a guided child belongs") {
   const auto started = hub.start_child({.id = "c1", .type = "counter", .nodes = {"elsewhere"}}).get();
   REQUIRE_MESSAGE(started, started.error().message);
   CHECK(started->nodes() == std::vector<std::string>{"alone"});
-  CHECK(hub.lookup("c1")->spec.nodes == std::vector<std::string>{"alone"});
+  CHECK(hub.lookup("c1").value().spec.nodes == std::vector<std::string>{"alone"});
 }
 
 TEST_CASE("hub children: an unknown type fails its child and no other") {
   auto hub = start();
   const auto started =
       hub.start_children({{.id = "a", .type = "counter"}, {.id = "b", .type = "no_such"}}).get();
-  REQUIRE(started);
+  REQUIRE(started.has_report());
   CHECK(started->status == CallStatus::partial);
   CHECK(started->ids() == std::vector<std::string>{"a"});
   REQUIRE(started->errors().size() == 1);
@@ -192,8 +192,8 @@ TEST_CASE("hub children: hooks of the configuration are there from the first mom
   REQUIRE(hub);
   REQUIRE(eventually([&] { return hub->lookup("fixed").has_value(); }));
   REQUIRE(*hub->start_child({.id = "c1", .type = "counter"}).get());
-  CHECK(hub->lookup("fixed")->spec.metadata.at("stamped") == "default/stamper");
-  CHECK(hub->lookup("c1")->spec.metadata.at("stamped") == "default/stamper");
+  CHECK(hub->lookup("fixed").value().spec.metadata.at("stamped") == "default/stamper");
+  CHECK(hub->lookup("c1").value().spec.metadata.at("stamped") == "default/stamper");
   CHECK(eventually([&] { return started == 1; }));
   with_hooks.hooks[0].function = "cuont";
   CHECK(start_with(with_hooks).error().message ==
@@ -204,7 +204,7 @@ TEST_CASE("hub children: metadata is replaced and read back") {
   auto hub = start();
   start_counter(hub, "c1");
   REQUIRE(hub.update_metadata("c1", {{"k", "v"}}).get());
-  CHECK(hub.lookup("c1")->spec.metadata == Metadata{{"k", "v"}});
+  CHECK(hub.lookup("c1").value().spec.metadata == Metadata{{"k", "v"}});
   CHECK(hub.update_metadata("nobody", {}).get().error().code == ErrorCode::no_such_child);
 }
 

@@ -46,7 +46,7 @@ struct Held {
     c.listen = "tcp://127.0.0.1:0";
     c.shutdown_timeout = 50ms;
     c.inline_limit = 10s;
-    return std::move(Hub::start(c, WorkerTypes{}.add<Holder>("holder")).value());
+    return Hub::start(c, WorkerTypes{}.add<Holder>("holder")).value();
   }
 
   std::shared_ptr<Door> door = Holder::next_door = std::make_shared<Door>();
@@ -80,7 +80,7 @@ TEST_CASE("held loop: the hub can end before the handler returns") {
   Held t;
   REQUIRE(t.client.cast("held", Hold{}));
   CHECK(t.client.call<Total>("other", Add{1}, kPatience).get().value().total == 1);
-  t.hub.reset();
+  t.hub->abandon();
   CHECK(t.door->destroyed == 1);
   t.door->open.set_value();
   CHECK(eventually([&] { return t.door->destroyed == 2; }));

@@ -80,10 +80,10 @@ TEST_CASE("hub hooks: child_starting changes a life and not the child, before ea
                                  child.metadata["colour"] = "blue " + std::to_string(++lives);
                                }}}));
   REQUIRE(*hub.start_child({.id = "p", .type = "painted"}).get());
-  CHECK(hub.call<Colour>("p", Ask{}, 10s).get()->name == "blue 1");
-  CHECK(hub.lookup("p")->spec.metadata.empty());
+  CHECK(hub.call<Colour>("p", Ask{}, 10s).get().value().name == "blue 1");
+  CHECK(hub.lookup("p").value().spec.metadata.empty());
   REQUIRE(hub.restart_child("p").get());
-  CHECK(hub.call<Colour>("p", Ask{}, 10s).get()->name == "blue 2");
+  CHECK(hub.call<Colour>("p", Ask{}, 10s).get().value().name == "blue 2");
 }
 
 TEST_CASE(
@@ -95,13 +95,12 @@ TEST_CASE(
                                  while (child.id == "slow" && !go_on) std::this_thread::yield();
                                }}}));
   const auto bad = hub.start_child({.id = "bad", .type = "counter"}).get();
-  REQUIRE(bad);
+  REQUIRE_FALSE(bad);
   CHECK(bad->error().message.find("not here") != std::string::npos);
   const auto slow = hub.start_child({.id = "slow", .type = "counter"});
   const auto late = slow.get();
   go_on = true;
-  REQUIRE(late);
-  REQUIRE_FALSE(*late);
+  REQUIRE_FALSE(late);
   CHECK(late->error().message.find("guard") != std::string::npos);
   CHECK(*hub.start_child({.id = "good", .type = "counter"}).get());
 }

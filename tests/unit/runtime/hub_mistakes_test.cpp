@@ -38,10 +38,7 @@ class Moody final : public Distribution {
   std::vector<NodeId> nodes_{};
 };
 
-std::string why(const Result<StartResult>& started) {
-  if (!started) return started.error().message;
-  return started->errors().empty() ? "" : started->errors().front().message;
-}
+std::string why(const Result<StartResult>& started) { return started ? "" : started.error().message; }
 
 TEST_CASE("hub mistakes: a worker that uses ctx() in its constructor fails to start, and is told why") {
   auto hub = Hub::start(config(), WorkerTypes{}.add<TooEarly>("early").add<Counter>("counter"));

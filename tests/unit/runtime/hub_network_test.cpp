@@ -61,7 +61,7 @@ TEST_CASE("hub network: a node without a worker type owns none of its children")
   REQUIRE(more);
   CHECK(more->nodes() == std::vector<std::string>{"a"});
   const auto nowhere = bare->start_child({.id = "x", .type = "unknown"}).get();
-  REQUIRE(nowhere);
+  REQUIRE(nowhere.has_report());
   CHECK(nowhere->errors().front().code == ErrorCode::start_failed);
   CHECK(eventually([&] { return a.list(Scope::local).size() == 21 && bare->list(Scope::local).empty(); }));
 }
@@ -93,7 +93,7 @@ TEST_CASE(
   for (auto* hub : {&bank, &bank_b}) CHECK(hub->list(Scope::local).size() >= 3);
 
   const auto of_bank = bank.list(Scope::local).size();
-  shop.stop();  // the first of its hub: it balanced; the other hub's node of the same name goes on
+  REQUIRE(shop.stop());  // the first of its hub: it balanced; the other hub's node of the same name goes on
   CHECK(eventually([&] { return shop_b.list(Scope::local).size() == 60; }));
   CHECK(bank.list(Scope::local).size() == of_bank);
   CHECK(*shop_b.start_child({.id = "more", .type = "counter"}).get());

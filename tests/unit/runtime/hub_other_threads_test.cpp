@@ -61,7 +61,7 @@ Coroutine add_answer(Future<int> future, int& sum) { sum += *co_await future; }
 Coroutine start_one(Hub& hub, Promise<bool> started) {
   const ChildSpec spec{.id = "second", .type = "io"};
   const auto result = co_await hub.ensure_child(spec);
-  started.complete(result && *result);
+  started.complete(result.ok());
 }
 
 }  // namespace
@@ -97,10 +97,10 @@ TEST_CASE("other threads: operations and posts race with stops") {
   for (int round = 0; round < 300; ++round) {
     const auto way = round % 2 == 0 ? Way::foreign : Way::completion;
     REQUIRE(node.hub->call("w", Subscribe{}).get());
-    node.begin(way);
+    static_cast<void>(node.begin(way));
     int ran = 0;  // turns only, while the worker lives
     const std::jthread library([&node, &ran, way, handle = node.outside.handle()] {
-      for (int i = 0; i < 20; ++i) handle.post([&ran] { ++ran; });
+      for (int i = 0; i < 20; ++i) std::ignore = handle.post([&ran] { ++ran; });
       node.end(way);
     });
     REQUIRE(*node.hub->stop_child("w").get());

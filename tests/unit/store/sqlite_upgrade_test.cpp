@@ -32,9 +32,7 @@ struct OldStore {
   const std::string file = folder / "store.db";
 };
 
-std::unique_ptr<Backend> open(const std::string& file) {
-  return std::move(open_sqlite(file, "default").value());
-}
+std::unique_ptr<Backend> open(const std::string& file) { return open_sqlite(file, "default").value(); }
 
 std::string contents_of(Backend& backend) {
   std::string all;

@@ -241,7 +241,7 @@ TEST_CASE("addresses are checked before anything is opened") {
   }
   for (const char* no_peer : {"tcp://127.0.0.1:0", "tcp://*:7001", "tcp://0.0.0.0:7001"})
     CHECK_FALSE(parse_peer_address(no_peer));
-  CHECK(parse_peer_address("tcp://localhost:7001")->str() == "tcp://127.0.0.1:7001");
+  CHECK(parse_peer_address("tcp://localhost:7001").value().str() == "tcp://127.0.0.1:7001");
 }
 
 TEST_CASE("a client is told of each address why nobody there answers") {

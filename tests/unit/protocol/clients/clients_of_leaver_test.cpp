@@ -24,7 +24,7 @@ HubConfig lone_node() {
 struct Leaver {
   HubConfig config = lone_node();
   HubCore core{Identity{NodeId::of("a", 1), "tcp://127.0.0.1:1", "tcp://127.0.0.1:2", 7}, config,
-               std::move(*builtin_strategies().build(config))};
+               *builtin_strategies().build(config)};
   Effects fx{};
   std::vector<std::pair<RouteId, Bytes>> to_clients{};
   bool left = false;

@@ -35,9 +35,8 @@ struct Node {
   Effects fx{};
   std::vector<store::Request> polls{};
   std::uint64_t serial = 0;
-  HubCore core{{.self = NodeId::of("alone", 1), .store = "store"},
-               {},
-               std::move(*builtin_strategies().build(HubConfig{}))};
+  HubCore core{
+      {.self = NodeId::of("alone", 1), .store = "store"}, {}, *builtin_strategies().build(HubConfig{})};
 };
 
 TEST_CASE("store polls: a refused claim starts no second poll while one is in flight") {

@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 struct Joining {
   HubConfig config = make_config();
   HubCore core{Identity{NodeId::of("a", 1), "tcp://127.0.0.1:1", "tcp://127.0.0.1:2", 7}, config,
-               std::move(*builtin_strategies().build(config))};
+               *builtin_strategies().build(config)};
   Effects fx{};
   std::map<Token, Time> timed_out{};
   std::string why{};

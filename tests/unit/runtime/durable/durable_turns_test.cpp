@@ -72,7 +72,7 @@ class Keeper : public Worker {
   void end(const End& m) {
     ++added;
     on_stop_throws_ = m.on_stop_throws;
-    ctx().stop_self();
+    ctx().erase_self();
   }
   void spoil(const Spoil&) {
     kept_.total = -1;
@@ -283,8 +283,8 @@ TEST_CASE("durable on threads: what a handler has sent leaves, though the next o
     CHECK(thrown.get().error().code == ErrorCode::worker_crashed);
     CHECK(eventually([&] { return node.hub->call<Total>("other", Get{}).get().value().total == 1; }));
   }
-  SUBCASE("but a stop does not wait for ever") {
-    auto stopped = node.hub->stop_child("k");
+  SUBCASE("but an erase does not wait for ever") {
+    auto stopped = node.hub->erase_child("k");
     CHECK(eventually([] { return objects == 1; }));
     held.reset();
     CHECK(stopped.get());

@@ -72,7 +72,9 @@ class Explorer final : public Worker {
   void use(const std::string& what) {
     if (what == "timer") timer_ = ctx().every(1ms, [this] { write("tick"), ctx().cancel(timer_); });
     if (what == "post")
-      std::thread([this, self = ctx().handle()] { self.post([this] { write("posted"); }); }).detach();
+      std::thread([this, self = ctx().handle()] {
+        std::ignore = self.post([this] { write("posted"); });
+      }).detach();
     if (what == "cast") ctx().cast(ctx().id(), Note{"cast"});
     if (what == "publish") ctx().publish("news.today", Note{"rain"});
     if (what == "mistake") ctx().publish("no topic", Note{});
@@ -80,13 +82,13 @@ class Explorer final : public Worker {
     if (what == "remind") ctx().remind("soon", ctx().now() + 5ms, Note{"reminded"});
     if (what == "monitor")
       ctx().monitor("counter", [this](const ChildNews& news) { write(std::string(to_string(news.state))); });
-    if (what == "stop") ctx().stop_self();
+    if (what == "erase") ctx().erase_self();
   }
   Task<std::string> run_children() {
     const ChildSpec spec{.id = ctx().id() + "-child", .type = "faulty", .parent = ctx().id(), .hosted = true};
     const auto started = co_await ctx().ensure_child(spec);
     auto seen = started.ids().at(0) + " " + ctx().children().at(0).spec.type + " " +
-                ctx().lookup(spec.id)->spec.parent;
+                ctx().lookup(spec.id).value().spec.parent;
     const auto stopped = co_await ctx().stop_child(spec.id);
     co_return seen + " " + std::to_string(stopped.children.size() + ctx().nodes().size());
   }
@@ -144,7 +146,7 @@ TEST_CASE("hosted context: a thread and a host give the same results") {
       REQUIRE(node.hub->restart_child(id).get());
       CHECK(node.ask(id, Notes{}) == notes);
     }
-    node.ask(id, Try{"stop"});
+    node.ask(id, Try{"erase"});
     CHECK(eventually([&] { return !node.hub->lookup(id); }));
   }
 }

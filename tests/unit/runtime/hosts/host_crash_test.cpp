@@ -55,7 +55,7 @@ TEST_CASE(
     CHECK(node.ask(kind, Pid{}) != next);
 
     CHECK(node.crash(kind, "abort").code == ErrorCode::worker_crashed);
-    CHECK(eventually([&] { return !node.hub->lookup(kind)->failure.empty(); }));
+    CHECK(eventually([&] { return !node.hub->lookup(kind).value().failure.empty(); }));
     CHECK(node.ask("neighbour", Pid{}) == next);
   }
   CHECK(node.metric("host_restarts_total") == 2 * rounds);
@@ -130,7 +130,7 @@ TEST_CASE("hosts: their number is bounded, and a crash counts when there is no r
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message.find("max_hosts") != std::string::npos);
   node.crash("a", "abort");
-  CHECK(eventually([&] { return !node.hub->lookup("a")->failure.empty(); }));
+  CHECK(eventually([&] { return !node.hub->lookup("a").value().failure.empty(); }));
   CHECK(node.total("b") == 0);
   CHECK(node.metric("hosts") == 1);
 }

@@ -30,7 +30,7 @@ struct HostedHub {
   StartResult try_start(ChildSpec spec) {
     if (spec.type.empty()) spec.type = "faulty";
     spec.hosted = true;
-    return hub->start_child(std::move(spec)).get().value();
+    return *hub->start_child(std::move(spec)).get();
   }
   void start(ChildSpec spec) {
     const auto started = try_start(std::move(spec));

@@ -93,7 +93,7 @@ class Gate {
   UniqueFd writer_{};
 };
 
-TEST_CASE("host neighbours: a stop gives up a worker in a long handler, and leaves the host alone") {
+TEST_CASE("host neighbours: an erase gives up a worker in a long handler, and leaves the host alone") {
   for (const bool durable : {false, true}) {
     HostedHub node;
     Gate gate(node);
@@ -103,7 +103,7 @@ TEST_CASE("host neighbours: a stop gives up a worker in a long handler, and leav
     const auto held = node.hub->call<void>("a", gate.message(), kPatience);
     const auto behind = node.hub->call<Total>("a", Add{1}, kPatience);
     gate.await_worker();
-    CHECK(node.hub->stop_child("a").get().value());
+    CHECK(node.hub->erase_child("a").get().value());
     gate.release();
     CHECK_FALSE(held.get());
     CHECK(behind.get().error().code != ErrorCode::timeout);

@@ -107,7 +107,7 @@ TEST_CASE("loop lag: commands have one turn for each look at the network, when i
   auto stopped = hub.stop_child("nobody");
   times.may_look = true;
   times.may_look.notify_one();
-  REQUIRE(stopped.get().ok());
+  REQUIRE(stopped.get().has_report());
   REQUIRE(eventually([&] { return times.next_look.load() != Time{}; }));
   CHECK(hub.status().stats.queue_wait_max >= (times.next_look.load() - times.first_frame.load()) / 2);
 }

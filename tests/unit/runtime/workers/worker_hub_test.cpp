@@ -93,8 +93,8 @@ class Boss : public Worker {
     const auto changed = co_await ctx().update_metadata("a", blue);
     const auto restarted = co_await ctx().restart_child("a");
     const auto total = co_await ctx().call<Total>("a", Get{});
-    co_return said(changed) + ", " + said(restarted) + ", " + ctx().lookup("a")->spec.metadata.at("colour") +
-        ", " + std::to_string(total->total);
+    co_return said(changed) + ", " + said(restarted) + ", " +
+        ctx().lookup("a").value().spec.metadata.at("colour") + ", " + std::to_string(total->total);
   }
   Task<std::string> stop() {
     const auto one = co_await ctx().stop_child("a");
@@ -189,7 +189,7 @@ TEST_CASE("results: a start tells its first child, its nodes, and an error that 
   CHECK(good->nodes() == std::vector<std::string>{"alone"});
   const auto bad =
       hub.start_children({{.id = "c2", .type = "counter"}, {.id = "c3", .type = "unknown"}}).get();
-  REQUIRE(bad);
+  REQUIRE(bad.has_report());
   CHECK_FALSE(*bad);
   CHECK(bad->error().message.find("c3") != std::string::npos);
   const auto ensured = hub.ensure_child({.id = "c3", .type = "unknown"}).get();
