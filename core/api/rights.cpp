@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/api/topic_patterns.hpp"
 #include "core/base/text/strings.hpp"
 #include "processhub/entity.hpp"
 #include "processhub/topic.hpp"
@@ -19,23 +20,6 @@ std::string reached_ids(const Rights& rights) {
   auto all = rights.whole_ids;
   for (const auto& begin : rights.ids) all.push_back(begin + "*");
   return listed(all, std::identity());
-}
-
-std::string_view take_part(std::string_view& pattern) {
-  const auto part = pattern.substr(0, pattern.find('.'));
-  pattern.remove_prefix(std::min(part.size() + 1, pattern.size()));
-  return part;
-}
-
-/// Whether `allowed` matches every topic that `wanted` matches.
-bool covers_pattern(std::string_view allowed, std::string_view wanted) {
-  while (!allowed.empty() && !wanted.empty()) {
-    const auto wide = take_part(allowed);
-    const auto narrow = take_part(wanted);
-    if (wide == ">") return true;
-    if (narrow == ">" || (wide != "*" && wide != narrow)) return false;
-  }
-  return allowed.empty() && wanted.empty();
 }
 
 /// An entry with {user}, of ids or of topics.
@@ -56,6 +40,15 @@ std::vector<UserEntry> user_entries(const std::vector<std::string>& whole,
   return all;
 }
 
+/// Whether `entry` with this name reaches into `other`, which has a longer text before {user}.
+bool leads_into(const UserEntry& entry, std::string_view user, const UserEntry& other) {
+  const auto wildcard = entry.after().find_first_of("*>");
+  const auto own = std::string(entry.before()).append(user).append(entry.after().substr(0, wildcard));
+  const bool is_open = entry.is_prefix || wildcard != std::string_view::npos;
+  return other.before().size() > entry.before().size() &&
+         (own.starts_with(other.before()) || (is_open && other.before().starts_with(own)));
+}
+
 /// `barred`: characters that a name must not have. Nor may it have the one that ends it in an entry: with
 /// `order/{user}-*`, ada would reach the orders of ada-b. Nor may it lead into a longer entry: with
 /// `cart/{user}, cart/saved-{user}`, saved-ada would reach a cart of ada.
@@ -68,21 +61,31 @@ Result<void> check_user(const std::vector<UserEntry>& entries, std::string_view 
   for (const auto& entry : entries) {
     const auto found = user.find_first_of(std::string(barred).append(entry.after().substr(0, 1)));
     if (found != std::string_view::npos) return refuse(std::string("contains '") + user[found] + "'", entry);
-    const auto wildcard = entry.after().find_first_of("*>");
-    const auto own = std::string(entry.before()).append(user).append(entry.after().substr(0, wildcard));
-    const bool is_open = entry.is_prefix || wildcard != std::string_view::npos;
     for (const auto& other : entries)
-      if (other.before().size() > entry.before().size() &&
-          (own.starts_with(other.before()) || (is_open && other.before().starts_with(own))))
-        return refuse("would reach into " + std::string(other.text), entry);
+      if (leads_into(entry, user, other)) return refuse("would reach into " + std::string(other.text), entry);
   }
   return {};
 }
 
+/// Whether this entry of `topics`, with this name, has topics on which another user may publish. With
+/// `carts.{user}` and `publish = carts.{user}.>`, ada.lee would read what ada publishes on carts.ada.lee.
+bool meets_other_users(const std::string& topic, std::string_view user,
+                       const std::vector<std::string>& publishes) {
+  if (!topic.contains(kUserPlaceholder)) return false;
+  const UserEntry entry{topic};
+  return std::ranges::any_of(user_entries(publishes, {}), [&](const UserEntry& other) {
+    return other.before() == entry.before() ? user.find_first_of(other.after().substr(0, 1)) != user.npos
+                                            : leads_into(entry, user, other);
+  });
+}
+
+/// It can leave `topics` empty.
 Result<Rights> with_user(Rights rights, std::string_view user) {
   for (const auto& good : {check_user(user_entries(rights.whole_ids, rights.ids), user, "/ "),
                            check_user(user_entries(rights.topics, {}), user, "*>")})
     if (!good) return good.error();
+  std::erase_if(rights.topics,
+                [&](const auto& topic) { return meets_other_users(topic, user, rights.publishes); });
   for (auto* entries : {&rights.ids, &rights.whole_ids, &rights.topics})
     for (auto& entry : *entries)
       if (const auto at = entry.find(kUserPlaceholder); at != std::string::npos)
@@ -117,9 +120,11 @@ Result<Rights> with_key_and_name(const Rights& rights, std::string_view user) {
 }
 
 /// The patterns with the name as one token. An error: they would reach the topics of other users.
+/// `opposite`: `publishes` for `topics`, and the reverse.
 Result<std::vector<std::string>> with_topic_part(const std::vector<std::string>& patterns,
+                                                 const std::vector<std::string>& opposite,
                                                  std::string_view user) {
-  auto replaced = with_user({.topics = patterns}, escape_topic_part(user));
+  auto replaced = with_user({.topics = patterns, .publishes = opposite}, escape_topic_part(user));
   if (!replaced) return replaced.error();
   return std::move(replaced->topics);
 }
@@ -160,10 +165,14 @@ bool Rights::may_send(std::string_view message) const {
 Result<Rights> Rights::for_user(std::string_view user) const {
   auto out = with_key_and_name(*this, user);
   if (!out) return out;
-  if (const auto escaped = with_topic_part(topics, user)) add_missing(out->topics, *escaped);
-  auto own = with_topic_part(publishes, user);
+  if (const auto escaped = with_topic_part(topics, publishes, user)) add_missing(out->topics, *escaped);
+  auto own = with_topic_part(publishes, topics, user);
   if (!own) return own.error();
   out->publishes = std::move(*own);
+  if (out->topics.empty() != topics.empty() || out->publishes.empty() != publishes.empty())
+    return {ErrorCode::refused, "the user name '" + shortened(user) +
+                                    "' would reach the topics of another user; give the entries of `topics` "
+                                    "and `publish` separate prefixes"};
   return out;
 }
 

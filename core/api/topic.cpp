@@ -1,5 +1,6 @@
 #include "processhub/topic.hpp"
 
+#include "core/api/topic_patterns.hpp"
 #include "core/base/text/strings.hpp"
 #include "processhub/entity.hpp"
 
@@ -69,6 +70,26 @@ bool topic_matches(std::string_view pattern, std::string_view topic) {
     if (wanted != "*" && wanted != token) return false;
   }
   return pattern.empty() && topic.empty();
+}
+
+bool covers_pattern(std::string_view allowed, std::string_view wanted) {
+  while (!allowed.empty() && !wanted.empty()) {
+    const auto wide = take_token(allowed);
+    const auto narrow = take_token(wanted);
+    if (wide == ">") return true;
+    if (narrow == ">" || (wide != "*" && wide != narrow)) return false;
+  }
+  return allowed.empty() && wanted.empty();
+}
+
+bool patterns_overlap(std::string_view one, std::string_view other) {
+  while (!one.empty() && !other.empty()) {
+    const auto a = take_token(one);
+    const auto b = take_token(other);
+    if (a == ">" || b == ">") return true;
+    if (a != "*" && b != "*" && a != b) return false;
+  }
+  return one.empty() && other.empty();
 }
 
 }  // namespace processhub

@@ -6,6 +6,7 @@
 #include "core/base/text/strings.hpp"
 #include "processhub/topic.hpp"
 #include "transport/gateway/problems.hpp"
+#include "transport/gateway/user_topics.hpp"
 #include "transport/http/guard.hpp"
 
 namespace processhub::gateway {
@@ -70,8 +71,10 @@ std::string audit_details(const Exchange& exchange) {
 
 }  // namespace
 
-Access::Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log)
-    : tokens_file_(config.gateway_tokens),
+Access::Access(const HubConfig& config, const Subscriptions& subscriptions, std::vector<Token> tokens,
+               runtime::Logger log)
+    : subscriptions_(subscriptions),
+      tokens_file_(config.gateway_tokens),
       open_topics_(config.gateway_publish),
       rate_(config.gateway_rate),
       log_(std::move(log)) {
@@ -166,7 +169,7 @@ std::optional<Response> Access::authorize(Exchange& exchange, std::string_view w
       audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);
       return refused;
     }
-  const auto no = check(*exchange.who);
+  const auto no = check(*exchange.who, *std::ranges::find(tokens_, exchange.token_serial, &Token::serial));
   audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), audit_details(exchange));
   if (!no) return std::nullopt;
   return problem(*no);
@@ -175,13 +178,24 @@ std::optional<Response> Access::authorize(Exchange& exchange, std::string_view w
 std::optional<Response> Access::authorize_publication(Exchange& exchange, std::string_view topic,
                                                       std::string_view message) {
   if (!tokens_file_.empty())
-    return authorize(exchange, "publish", [&](const Principal& who) {
-      return processhub::authorize(who, MessageVerb::publish, topic, message);
+    return authorize(exchange, "publish", [&](const Principal& who, const Token& token) {
+      if (auto no = processhub::authorize(who, MessageVerb::publish, topic, message)) return no;
+      return foreign_key_refusal({who.user, token.rights.publishes, who.rights.publishes}, topic,
+                                 subscriptions_.matching(topic, message));
     });
   if (std::ranges::any_of(open_topics_, [&](const auto& pattern) { return topic_matches(pattern, topic); }))
     return std::nullopt;
   return problem(
       {ErrorCode::refused, "this gateway may not publish on '" + shortened(topic) + "' (gateway_publish)"});
+}
+
+std::optional<Response> Access::authorize_subscription(Exchange& exchange, std::string_view pattern) {
+  return authorize(exchange, "subscribe", [&](const Principal& who, const Token& token) {
+    if (auto no = topic_refusal(who, Right::subscribe, "subscribe", pattern)) return no;
+    std::vector<const Subscriptions::Rule*> rules;
+    for (const auto& rule : subscriptions_.rules()) rules.push_back(&rule);
+    return foreign_key_refusal({who.user, token.rights.topics, who.rights.topics}, pattern, rules);
+  });
 }
 
 void Access::audit(const std::string& kind, std::string_view details) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/subscriptions.hpp"
 #include "core/base/clock.hpp"
 #include "core/protocol/report.hpp"
 #include "core/runtime/operate/logging.hpp"
@@ -37,18 +38,20 @@ class RateLimit {
 
 class Access {
  public:
-  Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log);
+  Access(const HubConfig& config, const Subscriptions& subscriptions, std::vector<Token> tokens,
+         runtime::Logger log);
 
   /// Sets the exchange's `who`, `holder` and `origin`.
   std::optional<Response> admit(Exchange& exchange);
-  /// Why this principal may not make the request.
-  using Check = std::function<std::optional<Error>(const Principal&)>;
+  /// Why this principal, who has shown this token, may not make the request.
+  using Check = std::function<std::optional<Error>(const Principal&, const Token&)>;
   /// `what` names the request in the audit log. The token must still be valid: a body can arrive long after
   /// its head.
   std::optional<Response> authorize(Exchange& exchange, std::string_view what, const Check& check);
   /// The same for a publication. A gateway without tokens allows only the topics of gateway_publish.
   std::optional<Response> authorize_publication(Exchange& exchange, std::string_view topic,
                                                 std::string_view message);
+  std::optional<Response> authorize_subscription(Exchange& exchange, std::string_view pattern);
   /// Whether the exchange's token has been changed or removed since it was checked.
   bool has_stale_token(const Exchange& exchange) const;
   /// While the token file is broken.
@@ -72,6 +75,7 @@ class Access {
   void audit(const std::string& kind, std::string_view details) PH_REQUIRES(mutex_);
   void flush_before(Time time) PH_REQUIRES(mutex_);
 
+  const Subscriptions& subscriptions_;
   const std::string tokens_file_;
   std::vector<std::string> origins_{};
   const std::vector<std::string> open_topics_;  ///< gateway_publish

@@ -66,7 +66,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
         subscriptions_(config.subscriptions),
         json_(*hub.worker_types(), config),
         openapi_(openapi_document(*hub.worker_types(), config, json_.lossless_types())),
-        access_(config, std::move(files.tokens), hub.log()),
+        access_(config, subscriptions_, std::move(files.tokens), hub.log()),
         concerns_(hub.log()),
         redactor_(hub.log()),
         certificate_(std::move(files.certificate)),
@@ -125,10 +125,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (path.starts_with(kTopics)) {
       if (!reads) return wrong_method("GET");
       const auto pattern = path.substr(kTopics.size());
-      const auto check = [&](const Principal& who) {
-        return topic_refusal(who, Right::subscribe, "subscribe", pattern);
-      };
-      if (auto refused = access_.authorize(*exchange, "subscribe", check)) return refused;
+      if (auto refused = access_.authorize_subscription(*exchange, pattern)) return refused;
       feeds_.add(std::string(pattern), exchange);
       // tick() or close() may have missed it. A browser reconnects after an empty stream, but not after a
       // 503.
@@ -138,7 +135,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (path.starts_with(kViewsPath)) {
       if (!reads) return wrong_method("GET");
       // The query applies the token's ids itself.
-      const auto check = [](const Principal& who) {
+      const auto check = [](const Principal& who, const Token& /*token*/) {
         return authorize(who, MessageVerb::call, {}, kFindMessage);
       };
       if (auto refused = access_.authorize(*exchange, "query", check)) return refused;
@@ -154,7 +151,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       publish(hub_, json_, redactor_, subscriptions_, *message, exchange);
       return std::nullopt;
     }
-    const auto check = [&](const Principal& who) {
+    const auto check = [&](const Principal& who, const Token& /*token*/) {
       using enum MessageVerb;
       const auto verb = message->verb == "call" ? call : message->verb == "cast" ? cast : send;
       return authorize(who, verb, message->id, message->message);

@@ -4,9 +4,12 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <map>
+#include <ranges>
 #include <string>
 #include <string_view>
 
+#include "core/api/topic_patterns.hpp"
 #include "core/config/rights_text.hpp"
 #include "processhub/entity.hpp"
 
@@ -125,6 +128,36 @@ TEST_CASE("rights: a name cannot lead from one entry into another") {
   for (const auto* name : {"saved", "older", "paid", "ada@example.org"})
     CHECK_MESSAGE(shared->for_user(name), name);
   CHECK_FALSE(config::read_rights({"call", {}, {}, "carts.*.{user}", true}));
+}
+
+TEST_CASE("rights: no user can subscribe to a topic on which another user can publish") {
+  std::vector<std::string> names{""};
+  for (std::size_t i = 0; names[i].size() < 3; ++i)
+    for (const char c : std::string_view("ax.-")) names.push_back(names[i] + c);
+  names.erase(names.begin());
+  const std::array entries{"to.{user}", "to.{user}.>", "to.{user}.x", "to.x-{user}", "to.x.{user}"};
+  for (const auto& [topics, publish] : std::views::cartesian_product(entries, entries)) {
+    const auto shared =
+        config::read_rights({.rights = "call", .topics = topics, .has_user = true, .publish = publish});
+    std::map<std::string, Rights> accepted;
+    for (const auto& name : names)
+      if (const auto rights = shared.value().for_user(name)) accepted[name] = *rights;
+    CHECK(accepted.contains("a"));
+    std::string shared_topics;
+    for (const auto& [reader, own] : accepted) {
+      if (own.topics.empty()) shared_topics += "all, for " + reader + '\n';
+      for (const auto& [writer, other] : accepted)
+        for (const auto& pattern : own.topics)
+          if (reader != writer && patterns_overlap(pattern, other.publishes.at(0)))
+            shared_topics += pattern + '\n';
+    }
+    CHECK_MESSAGE(shared_topics.empty(), std::string(topics), " and ", std::string(publish), ": ",
+                  shared_topics);
+  }
+  const auto shared = config::read_rights(
+      {.rights = "call", .topics = "to.{user}", .has_user = true, .publish = "to.{user}.>"});
+  const auto dotted = shared.value().for_user("a.b");
+  CHECK(dotted.value().topics == std::vector<std::string>{"to.a%2Eb"});
 }
 
 TEST_CASE("rights: no two accepted names share a topic or an id") {

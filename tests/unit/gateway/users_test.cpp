@@ -1,6 +1,8 @@
 // Tokens of a proxy, which names the user of each request.
+#include "core/config/rights_text.hpp"
 #include "tests/unit/gateway/gateway_fixture.hpp"
 #include "transport/gateway/tokens.hpp"
+#include "transport/gateway/user_topics.hpp"
 
 namespace processhub::hub_test::users_test {
 
@@ -18,8 +20,13 @@ struct Cart : Worker {
 constexpr const char* kWeb = "[web]\ntoken = web-0123456789abcdef\nuser_header = X-User\n";
 
 struct Site : Port {
-  explicit Site(const std::string& rights)
-      : Port({}, kWeb + rights, WorkerTypes().entity<Cart>("cart", {.durable = true})) {}
+  /// `topic`: of a durable subscription that sends `add` to cart/{key}.
+  explicit Site(const std::string& rights, const std::string& topic = {})
+      : Port(
+            [&](HubConfig& c) {
+              if (!topic.empty()) c.subscriptions = {{.topic = topic, .message = "add", .to = "cart/{key}"}};
+            },
+            kWeb + rights, WorkerTypes().entity<Cart>("cart", {.durable = true})) {}
   std::string as(const std::string& user, const std::string& line, Headers headers = {}) const {
     headers.emplace_back("Authorization: Bearer web-0123456789abcdef");
     if (!user.empty()) headers.push_back("x-user: " + user);
@@ -62,6 +69,59 @@ TEST_CASE("users: each reaches only its own entities, messages, topics and rows"
   CHECK((rows[0].at("id") == "cart/ada" && rows[1].at("id") == "cart/ada/saved"));
   Exchange own(site.number, "GET /v1/topics/carts.ada.*?access_token=web-0123456789abcdef", {"X-User: ada"});
   REQUIRE(site.reaches("processhub_gateway_streams", 1));
+}
+
+TEST_CASE("users: a durable subscription leads none to the entity or topic of another") {
+  const Site site("rights = call\ntopics = carts.{user}.>\npublish = carts.{user}, carts.{user}.>\n",
+                  "carts.{key}");
+  for (const auto* line : {"POST /v1/publish/carts.ada.lee/add", "GET /v1/topics/carts.ada.%3E"}) {
+    const auto answer = site.as("ada", line);
+    CHECK(status_of(answer) == 403);
+    CHECK_MESSAGE(
+        has(answer,
+            "grant carts.{user} instead of carts.{user}.>, or give that section topic = carts.{key}.>"),
+        answer);
+  }
+  CHECK(status_of(site.as("ada", "POST /v1/publish/carts.ada.lee/get")) == 202);  // no section takes it
+  CHECK(status_of(site.as("ada", "POST /v1/publish/carts.ada/add")) == 202);
+  const auto buyers = [&](const std::string& key) {
+    return Json::parse(body_of(site.as("ada", "POST /v1/call/cart/" + key + "/get"))).size();
+  };
+  CHECK(eventually([&] { return buyers("ada") == 1; }));
+  CHECK(buyers("ada.lee") == 0);
+}
+
+TEST_CASE("users: the key of a durable subscription is their name, or lies outside it") {
+  struct Row {
+    std::string entries, user, wanted, topic;
+    bool is_allowed = false;
+    std::string to = "cart/{key}";
+  };
+  for (const auto& row : std::vector<Row>{{"c.{user}", "ada", "c.ada", "c.{key}", true},
+                                          {"c.{user}", "a.b", "c.a%2Eb", "c.{key}", true},
+                                          {"c.{user}", "a.b", "c.a.b", "c.{key}", true},
+                                          {"c.of-{user}", "ada", "c.of-ada", "c.{key}", true},
+                                          {"c.{user}.>", "ada", "c.ada.>", "c.{key}.>", true},
+                                          {"c.{user}.*", "ada", "c.ada.tea", "c.*.{key}", true},
+                                          {"c.{user}.>", "ada", "c.ada.>", "d.{key}", true},
+                                          {"c.{user}.>", "ada", "c.ada.b", "c.{key}", true, "audit/all"},
+                                          {"c.{user}.>, c.*.b", "ada", "c.ada.b", "c.{key}", true},
+                                          {"c.{user}.>, c.*.*", "ada", "c.ada.>", "c.{key}", false},
+                                          {"c.{user}.*", "ada", "c.ada.*", "c.{key}", false},
+                                          {"c.{user}.new", "ada", "c.ada.new", "*.{key}", false},
+                                          {"c.eu.{user}", "ada", "c.eu.ada", "c.{key}", false},
+                                          {"c.{user}", "a.b", "c.a.b", "c.{key}.>", false},
+                                          {"c.{user}", "a.b", "c.a.b", "c.*.{key}", false}}) {
+    INFO(row.entries, ": ", row.user, " wants ", row.wanted, " beside ", row.topic);
+    const auto written =
+        processhub::config::read_rights({.rights = "call", .topics = row.entries, .has_user = true});
+    const auto granted = written.value().for_user(row.user);
+    REQUIRE_FALSE(topic_refusal({"web", {}, granted.value()}, Right::subscribe, "it", row.wanted));
+    const Subscriptions::Rule rule({.topic = row.topic, .message = "add", .to = row.to});
+    CHECK(gateway::foreign_key_refusal({row.user, written->topics, granted->topics}, row.wanted,
+                                       std::array{&rule})
+              .has_value() != row.is_allowed);
+  }
 }
 
 TEST_CASE("users: each gets half of the connections that the others leave") {
