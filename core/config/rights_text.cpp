@@ -84,6 +84,8 @@ Result<void> read_line(Rights& to, const std::string& line, const std::string& t
     if (auto good = check_placeholder(line, word, has_user); !good) return good;
   }
   if (line == "rights" || line == "publish" || !to.has(Right::node)) return {};
+  if (to.listed.empty())
+    return {ErrorCode::invalid, "`" + line + "` needs `rights`; add a line such as `rights = call`"};
   return {ErrorCode::invalid,
           "`" + line + "` needs `rights` without `node`, because a node reaches every child"};
 }

@@ -214,11 +214,6 @@ Result<std::unique_ptr<runtime::Gateway>> make_gateway(Hub::Impl& hub, const Hub
                                             : http::host_of(endpoint.host);
   auto socket = http::listen_at(host, endpoint.port);
   if (!socket) return {socket.error().code, "gateway: " + socket.error().message};
-  for (const auto& token : files->tokens)
-    if (token.rights.listed.empty() && !config.store.empty())
-      hub.log().warn(LogPart::hub, "gateway: the token '" + token.name +
-                                       "' lists no rights, so it can also list all entities and read their "
-                                       "views; `rights = call` prevents that");
   const bool has_tls = files->certificate != nullptr;
   auto made = std::make_unique<HttpGateway>(hub, config, std::move(*files), std::move(*socket));
   if (!made->is_usable()) return {ErrorCode::system, "gateway: out of threads or file descriptors"};

@@ -19,6 +19,13 @@ namespace processhub::gateway {
 namespace {
 
 constexpr std::size_t kShortestToken = 16;
+constexpr const char* kWhichRights =
+    "write `rights = call` for an application, or `rights = call, operate` to allow everything";
+
+std::string cure_of_empty_line(std::string_view key) {
+  if (key == "rights") return kWhichRights;
+  return key == "publish" ? "to allow nothing, remove the line" : "to allow everything, remove the line";
+}
 
 /// A colon in the name would make Principal::key_scope() ambiguous.
 std::optional<std::string> mistake_in_user_header(std::string_view header, std::string_view token) {
@@ -55,9 +62,9 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
   // The parser drops a line whose variable is empty. Here that would grant everything.
   for (const auto& entry : section.entries)
     if (std::ranges::count(*settings, file.where(entry), &config::Setting::where) == 0)
-      return {ErrorCode::invalid, file.where(entry) + ": is empty; to allow " +
-                                      (lower(entry.key) == "publish" ? "nothing" : "everything") +
-                                      ", remove the line"};
+      return {ErrorCode::invalid, file.where(entry) + ": is empty; " + cure_of_empty_line(lower(entry.key))};
+  if (written["rights"].value.empty())
+    return refuse("rights", std::string("a token needs the line `rights`; ") + kWhichRights);
   const auto& user_header = written["user_header"].value;
   if (const auto why = mistake_in_user_header(user_header, section.name)) return refuse("user_header", *why);
   auto rights =

@@ -57,7 +57,7 @@ class BackupTest(OrdersTest):
 
     def test_the_callers_of_sent_messages_are_restored(self):
         self.stop_all()
-        self.start_orders(self.tokens(x='user_header = X-User'))
+        self.start_orders(self.tokens(x='user_header = X-User\nrights = call'))
         for path in 'nobody/add', 'order/1/add?after=1h':
             self.assertEqual(self.http('POST', f'send/{path}', token='x', **{'X-User': 'a"b'}).status, 202)
         self.restore(self.export())

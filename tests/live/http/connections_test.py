@@ -115,10 +115,11 @@ class ConnectionsTest(OrdersTest):
 
     def test_a_changed_token_ends_only_its_own_streams(self):
         self.start_orders(plugin('chat'),
-                          self.tokens(k='rights = call', x='rights = call', y='rights = call', z=''))
+                          self.tokens(k='rights = call', x='rights = call', y='rights = call',
+                                      z='rights = call, read'))
         streams = {name: self.subscribe(self.connect(), name) for name in 'kxyz'}
         file, new = self.folder / 'tokens', self.folder / 'new'
-        for name, old, text, status, is_broken in (('z', '[z]', '[z]\nrights = read', 403, False),
+        for name, old, text, status, is_broken in (('z', 'call, read', 'read', 403, False),
                                                    ('y', 'token = y', '# token = y', 401, False),
                                                    ('x', '[x]\n', '# [x]\n# ', 401, True)):
             new.touch(0o600)
@@ -130,7 +131,7 @@ class ConnectionsTest(OrdersTest):
             self.assertEqual(self.metric('token_file_broken'), is_broken)
         self.http('POST', 'call/room/lobby/say', {'key': '1', 'name': 'ada', 'text': 'hello'}, token='k')
         self.assertTrue(any(line.startswith(b'data: {"body') for line in streams['k']))
-        self.tokens(k='')
+        self.tokens(k='rights = call')
         eventually(lambda: 'gateway_tokens' not in self.doctor('--json'))
 
     def test_a_certificate_is_renewed_without_a_restart(self):

@@ -12,7 +12,7 @@ class PythonGatewayTest(OrdersTest):
     def setUp(self):
         super().setUp()
         self.start('a', python_host('tests/live/http/porter_worker.py'), '--gateway_json=lossless',
-                   self.tokens(x='user_header = X-User'))
+                   self.tokens(x='user_header = X-User\nrights = call, operate'))
         self.hubctl('start', 'p', '--type', 'porter')
 
     def call(self, message, body, user='ada'):

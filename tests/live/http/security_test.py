@@ -5,10 +5,11 @@ import re
 import signal
 import socket
 import ssl
+import subprocess
 import urllib.error
 
 from certificates import write_certificate
-from nodes import eventually, plugin
+from nodes import BUILD, eventually, plugin
 from orders import OrdersTest
 
 
@@ -50,9 +51,16 @@ class SecurityTest(OrdersTest):
         eventually(lambda: crash()['code'] == 'stopped')  # the child has failed, and names its last crash
         self.assertEqual(crash(), crash())
 
+    def test_a_check_and_a_start_refuse_a_token_without_rights(self):
+        node = [BUILD / 'hubd', '--listen=tcp://127.0.0.1:0', '--gateway=127.0.0.1:0', self.tokens(x='')]
+        for command in node, [*node, '--check']:
+            done = subprocess.run(command, capture_output=True, text=True, timeout=20)
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, 'tokens:1: .*`rights = call`')
+
     def test_a_stopping_node_carries_out_no_request_that_it_refuses(self):
         tokens = self.folder / 'tokens'
-        tokens.write_text('[shop]\ntoken = 0123456789abcdef\n')
+        tokens.write_text('[shop]\ntoken = 0123456789abcdef\nrights = call\n')
         tokens.chmod(0o600)
         for header, flags in 3 * [('Authorization: Bearer unknown', [f'--gateway_tokens={tokens}']),
                                   ('Origin: https://other.example', [])]:

@@ -161,7 +161,7 @@ class ToolsTest(SubscriptionsTest):
         self.assertIn('/v1/publish/{topic}/{message}', self.http('GET', 'openapi.json').value['paths'])
 
     def test_a_token_needs_its_line_to_publish(self):
-        self.start_shop(self.tokens(x='', y='rights = call\ntopics = sales.>',
+        self.start_shop(self.tokens(x='rights = call, operate', y='rights = call\ntopics = sales.>',
                                     z='rights = read\npublish = sales.tea'))
         statuses = [self.http('POST', f'publish/sales.{item}/add', {'cents': 1}, token=token).status
                     for token, item in (('x', 'tea'), ('y', 'tea'), ('z', 'jam'), ('z', 'tea'))]

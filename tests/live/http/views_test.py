@@ -30,7 +30,8 @@ class StoredViewsTest(OrdersTest):
         self.assertEqual(self.http('POST', 'views/order').status, 405)
 
     def test_rights_ids_and_masks_also_on_a_node_without_the_class(self):
-        tokens = self.tokens(all='', call='rights = call', some='rights = query\nids = order/b*, order/d*')
+        tokens = self.tokens(all='rights = call, operate', call='rights = call',
+                             some='rights = query\nids = order/b*, order/d*')
         self.start_orders(tokens, '--masked=customer')
         self.start('b', tokens, '--masked=customer')
         for key in 'abcd':
@@ -42,7 +43,6 @@ class StoredViewsTest(OrdersTest):
             self.assertEqual(list(self.views(token='some', node=node)), ['order/b', 'order/d'])
             self.assertEqual(self.views(token='all', node=node)['order/a']['customer'], '***')
         self.assertNotIn('ada', self.run_tool('hubctl', 'entities', 'order', '--view'))
-        self.assertIn("the token 'all' lists no rights", self.log('a'))
 
     def test_a_rebuild_follows_each_release_of_the_class(self):
         self.start_orders(view='none')

@@ -59,7 +59,11 @@ TEST_CASE("rights: what cannot be meant is refused with its name") {
         std::string::npos);
   CHECK(error("call", "*").find("`ids`") != std::string::npos);
   CHECK(error("call", "a*b").find("`ids`") != std::string::npos);
-  CHECK(error("", "shop-").find("`ids` needs `rights`") != std::string::npos);
+  for (const auto& written :
+       {config::WrittenRights{.ids = "shop-"}, {.messages = "get"}, {.topics = "a.>"}}) {
+    const auto read = config::read_rights(written);
+    CHECK(read.error().message.ends_with("needs `rights`; add a line such as `rights = call`"));
+  }
   CHECK(error("node", "shop-").find("a node reaches every child") != std::string::npos);
 }
 

@@ -151,10 +151,10 @@ TEST_CASE("gateway: a foreign web page cannot call it") {
 }
 
 TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
-  const Port port(
-      {},
-      "[all]\ntoken = all-0123456789abcdef\n[reader]\nToken = reader-0123456789abcdef\nRIGHTS = read\n"
-      "[shops]\ntoken = shops-0123456789abcdef\nrights = call\nids = shop/*\n");
+  const Port port({},
+                  "[all]\ntoken = all-0123456789abcdef\nrights = call, operate\n"
+                  "[reader]\nToken = reader-0123456789abcdef\nRIGHTS = read\n"
+                  "[shops]\ntoken = shops-0123456789abcdef\nrights = call\nids = shop/*\n");
   const auto status = [&](const std::string& name, const std::string& line) {
     return status_of(port.ask(line, "", {"Authorization: Bearer " + name + "-0123456789abcdef"}));
   };
@@ -178,7 +178,7 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
       "Connection: close\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n");
   REQUIRE(late.may_continue());
   CHECK(status("all", "POST /v1/call/c/get") == 200);
-  port.write_tokens("[new]\ntoken = new-0123456789abcdef\n");
+  port.write_tokens("[new]\ntoken = new-0123456789abcdef\nrights = call\n");
   CHECK(status_of(stream.all()) == 200);
   CHECK(stream.ended());
   late.send("x");
@@ -200,6 +200,9 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
            {"[a]\ntoken = a-0123456789abcdef\nrights = ,\n", "tokens:3: `rights`"},
            {"[a]\ntoken = a-0123456789abcdef\nrights = call\nids = ${PH_UNSET:-}\n",
             "tokens:4: ids: is empty"},
+           {"\n[a]\ntoken = a-0123456789abcdef\n",
+            "tokens:2: [a]: a token needs the line `rights`; write `rights = call`"},
+           {"[a]\ntoken = a-0123456789abcdef\npublish = a.>\n", "a token needs the line `rights`"},
            {"[a]\n\ntoken = short\n", "tokens:3: `token` needs"},
            {"[a]\ntoken = a-0123456789abcdef\nrights = fly\n", "tokens:3: `rights`: 'fly'"},
            {"[a]\nrights = call\ntoken = a-0123456789abcdef\nids = a*b\n", "tokens:4: `ids` lists"}}) {
