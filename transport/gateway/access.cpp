@@ -223,18 +223,19 @@ void Access::flush() {
   flush_before(kNever);
 }
 
-/// A file with a mistake may be half written, so it revokes only the tokens that it has commented out.
+/// A file with a mistake grants nothing new, but it still revokes tokens.
 bool Access::tick() {
   auto tokens = tokens_file_.empty() ? std::vector<Token>() : read_tokens(tokens_file_);
   const auto error = tokens ? std::string() : tokens.error().message;
-  if (!tokens) tokens = without_commented_out(current_tokens(), tokens_file_);
+  if (!tokens) tokens = without_revoked(current_tokens(), tokens_file_);
   const auto now = boot_now();
   const LockGuard lock(mutex_);
   std::erase_if(rates_, [now](const auto& one) { return one.second.is_full(now); });
   flush_before(now - kAuditPeriod);
   if (std::exchange(file_error_, error) != error && !error.empty())
     log_.error(LogPart::clients,
-               "gateway_tokens: " + error + "; the earlier tokens stay valid, unless they are commented out");
+               "gateway_tokens: " + error +
+                   "; the earlier tokens stay valid, unless they are deleted or commented out");
   if (*tokens == tokens_ && std::ranges::equal(*tokens, tokens_, {}, &Token::written, &Token::written))
     return false;
   adopt(std::move(*tokens));

@@ -6,10 +6,13 @@
 #include <cerrno>
 #include <fstream>
 #include <map>
+#include <ranges>
+#include <sstream>
 #include <system_error>
 
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
+#include "core/config/forms/text.hpp"
 #include "core/config/program_options.hpp"
 #include "core/config/rights_text.hpp"
 #include "transport/http/guard.hpp"
@@ -111,19 +114,17 @@ Result<std::vector<Token>> read_tokens(const std::string& path) {
   return tokens;
 }
 
-std::vector<Token> without_commented_out(std::vector<Token> tokens, const std::string& path) {
-  std::vector<std::string> lines;
-  std::ifstream file(path);
-  for (std::string line; std::getline(file, line);) lines.push_back(line);
+std::vector<Token> without_revoked(std::vector<Token> tokens, const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::ostringstream bytes;
+  if (!(bytes << file.rdbuf())) return tokens;
+  const auto text = config::decoded(bytes.str());
   std::erase_if(tokens, [&](const Token& token) {
-    bool is_in_comment = false;
-    for (const auto& line : lines) {
+    return std::ranges::none_of(std::views::split(text, '\n'), [&](const auto& characters) {
+      const std::string_view line(characters);
       const auto at = line.find(token.written);
-      if (at == std::string::npos) continue;
-      if (at <= line.find_first_of("#;")) return false;
-      is_in_comment = true;
-    }
-    return is_in_comment;
+      return at != std::string_view::npos && at <= line.find_first_of("#;");
+    });
   });
   return tokens;
 }

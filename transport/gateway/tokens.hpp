@@ -26,8 +26,9 @@ struct Token {
 
 /// An error names the file and line, and never quotes a secret. A section without `token` is skipped.
 Result<std::vector<Token>> read_tokens(const std::string& path);
-/// Removes the tokens that the file has only in comments. It works on a file that read_tokens() refuses.
-std::vector<Token> without_commented_out(std::vector<Token> tokens, const std::string& path);
+/// Removes the tokens that the file no longer has, or has only in comments. It works on a file that
+/// read_tokens() refuses. An unreadable or empty file removes none.
+std::vector<Token> without_revoked(std::vector<Token> tokens, const std::string& path);
 /// Takes the same time whichever token matches. Null: none does.
 const Token* find_token(const std::vector<Token>& tokens, std::string_view secret);
 

@@ -116,12 +116,13 @@ class ConnectionsTest(OrdersTest):
     def test_a_changed_token_ends_only_its_own_streams(self):
         self.start_orders(plugin('chat'),
                           self.tokens(k='rights = call', x='rights = call', y='rights = call',
-                                      z='rights = call, read'))
-        streams = {name: self.subscribe(self.connect(), name) for name in 'kxyz'}
+                                      z='rights = call, read', w='rights = call'))
+        streams = {name: self.subscribe(self.connect(), name) for name in 'kwxyz'}
         file, new = self.folder / 'tokens', self.folder / 'new'
         for name, old, text, status, is_broken in (('z', 'call, read', 'read', 403, False),
                                                    ('y', 'token = y', '# token = y', 401, False),
-                                                   ('x', '[x]\n', '# [x]\n# ', 401, True)):
+                                                   ('x', '[x]\n', '# [x]\n# ', 401, True),
+                                                   ('w', 'token = ' + 'w' * 16, '', 401, True)):
             new.touch(0o600)
             new.write_text(file.read_text().replace(old, text))
             new.replace(file)
