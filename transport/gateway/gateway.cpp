@@ -9,6 +9,7 @@
 #include "core/base/thread_name.hpp"
 #include "core/config/forms/values.hpp"
 #include "transport/gateway/access.hpp"
+#include "transport/gateway/concerns.hpp"
 #include "transport/gateway/http_server.hpp"
 #include "transport/gateway/message_route.hpp"
 #include "transport/gateway/openapi.hpp"
@@ -157,7 +158,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       return authorize(who, verb, message->id, message->message);
     };
     if (auto refused = access_.authorize(*exchange, message->verb, check)) return refused;
-    deliver(hub_, json_, redactor_, concerns_, *message, exchange);
+    deliver(hub_, json_, redactor_, *message, exchange);
     return std::nullopt;
   }
 

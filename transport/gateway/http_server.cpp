@@ -164,7 +164,7 @@ bool HttpServer::queue(const ExchangePtr& exchange, const Response& response) {
   if (exchange->method != "POST") out.add_header("Cache-Control", "no-store");
   if (!exchange->origin.empty()) {
     out.add_header("Access-Control-Allow-Origin", exchange->origin.c_str());
-    out.add_header("Access-Control-Expose-Headers", "Idempotency-Key-Ignored, Retry-After");
+    out.add_header("Access-Control-Expose-Headers", "Retry-After");
   }
   for (const auto& [name, value] : response.headers) out.add_header(name, value.c_str());
   return out.send(exchange->connection, response.status);

@@ -6,7 +6,6 @@
 #include "core/api/idempotency.hpp"
 #include "core/api/publishing.hpp"
 #include "core/api/sending.hpp"
-#include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
 #include "transport/gateway/responder.hpp"
@@ -93,52 +92,6 @@ std::optional<std::string> idempotency_key_of(const Exchange& exchange) {
   return at + 1 == text.size() ? key : std::string(text);
 }
 
-void report_ignored_key(Concerns& concerns, Responder& responder, std::string_view id,
-                        const std::string& why) {
-  responder.note_ignored_key();
-  concerns.raise(
-      {.check = "idempotency_key_ignored",
-       .text = "the gateway has ignored the Idempotency-Key of a request to '" +
-               storable_text(shortened(id)) + "', so a retry can count twice: " + why,
-       .advice = "a key needs a call or send to a durable worker, upgraded nodes, and store format 3"},
-      boot_now());
-}
-
-/// Repeats a request without its key if the key cannot be stored: callers may have sent the header to
-/// releases that ignored it. The hub ends all calls before it destroys its gateway.
-class KeyFallback final : public processhub::detail::CallSink {
- public:
-  KeyFallback(Hub::Impl& hub, Concerns& concerns, runtime::OutgoingMessage plain,
-              std::shared_ptr<Responder> responder)
-      : hub_(hub),
-        concerns_(concerns),
-        deadline_(boot_now() + plain.timeout),
-        plain_(std::move(plain)),
-        responder_(std::move(responder)) {}
-
-  bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
-    if (answer || !is_key_unsupported(answer.error())) return responder_->finish(answer, may_run_callbacks);
-    if (!may_run_callbacks) return false;  // no new call from the loop or from a worker's turn
-    report_ignored_key(concerns_, *responder_, plain_.id, answer.error().message);
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - boot_now());
-    if (left.count() <= 0) {
-      responder_->finish(Error{ErrorCode::timeout, "no time was left to retry the request without its key"});
-      return true;
-    }
-    plain_.timeout = left;
-    const TraceScope scope(responder_->trace());
-    hub_.listener().call(std::move(plain_), responder_);
-    return true;
-  }
-
- private:
-  Hub::Impl& hub_;
-  Concerns& concerns_;
-  const Time deadline_;
-  runtime::OutgoingMessage plain_;  ///< it points into the exchange, which the responder keeps
-  const std::shared_ptr<Responder> responder_;
-};
-
 }  // namespace
 
 Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
@@ -167,8 +120,8 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   return route;
 }
 
-void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& concerns,
-             const MessageRoute& route, const ExchangePtr& exchange) {
+void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const MessageRoute& route,
+             const ExchangePtr& exchange) {
   const auto responder = std::make_shared<Responder>(hub, redactor, route.verb, route.id, exchange);
   const auto options = options_of(route, *exchange);
   if (!options) return responder->finish(options.error());
@@ -189,10 +142,8 @@ void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& co
   const auto caller = exchange->who ? exchange->who->caller() : nullptr;
   const auto call = [&](runtime::OutgoingMessage message) {
     message.caller = caller;
-    if (!key) return hub.listener().call(std::move(message), responder);
-    const auto fallback = std::make_shared<KeyFallback>(hub, concerns, message, responder);
-    message.key = make_key(*key, exchange->who ? exchange->who->key_scope() : "");
-    hub.listener().call(std::move(message), fallback);
+    if (key) message.key = make_key(*key, exchange->who ? exchange->who->key_scope() : "");
+    hub.listener().call(std::move(message), responder);
   };
   if (route.verb == "call") {
     responder->expect_answer(
@@ -201,7 +152,7 @@ void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& co
   }
   if (const auto fits = check_fit(hub, route, *body); !fits) return responder->finish(fits);
   if (route.verb == "cast") {
-    if (key) report_ignored_key(concerns, *responder, route.id, "a cast takes no key");
+    if (key) return responder->finish(key_unsupported("only a call, send or publication takes one"));
     return responder->finish(hub.cast_raw(route.id, route.message, std::move(*body), caller));
   }
   const auto envelope = envelope_of(route.message, std::move(*body), *options);

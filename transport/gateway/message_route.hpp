@@ -6,7 +6,6 @@
 
 #include "core/api/subscriptions.hpp"
 #include "core/runtime/hub_impl.hpp"
-#include "transport/gateway/concerns.hpp"
 #include "transport/gateway/exchange.hpp"
 #include "transport/gateway/json_mapping.hpp"
 #include "transport/gateway/redactor.hpp"
@@ -23,8 +22,8 @@ struct MessageRoute {
 };
 
 /// On the server's thread. The exchange gets its response from whichever thread has the outcome.
-void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& concerns,
-             const MessageRoute& route, const ExchangePtr& exchange);
+void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const MessageRoute& route,
+             const ExchangePtr& exchange);
 /// The same for the verb publish.
 void publish(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const Subscriptions& subscriptions,
              const MessageRoute& route, const ExchangePtr& exchange);

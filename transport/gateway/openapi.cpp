@@ -44,10 +44,8 @@ constexpr const char* kFixedPart = R"json({
       "limit": {"name": "limit", "in": "query",
                 "schema": {"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}},
       "idempotency_key": {"name": "Idempotency-Key", "in": "header",
-                          "description": "A durable receiver handles one request for each key",
+                          "description": "A durable receiver handles one request for each key; any other refuses it",
                           "schema": {"type": "string", "minLength": 1, "maxLength": 255}}},
-    "headers": {"key_ignored": {"description": "The request was carried out without its Idempotency-Key",
-                                "schema": {"type": "boolean"}}},
     "responses": {"problem": {"description": "A problem document (RFC 9457)", "content": {"application/problem+json": {
       "schema": {"type": "object", "properties": {
         "title": {"type": "string"}, "status": {"type": "integer"}, "detail": {"type": "string"},
@@ -90,8 +88,6 @@ Json operation(const std::string& verb, const Target& target) {
   else
     out["responses"]["202"]["description"] =
         verb == "cast" ? "The message is on its way" : "The store has the message";
-  out["responses"][verb == "call" ? "200" : "202"]["headers"]["Idempotency-Key-Ignored"] =
-      reference("headers/key_ignored");
   return out;
 }
 

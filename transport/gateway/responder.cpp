@@ -1,5 +1,6 @@
 #include "transport/gateway/responder.hpp"
 
+#include "core/api/idempotency.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
@@ -15,6 +16,14 @@ void note_status(Span& span, unsigned status) {
   if (status >= 500 && span.error.empty()) span.error = std::to_string(status);
   if (status < 500 && !span.error.empty())
     span.attributes.emplace_back("processhub.error", std::exchange(span.error, {}));
+}
+
+/// Adds what the sender of an HTTP request can do about a key that was refused.
+Error with_cure(Error error) {
+  if (!is_key_unsupported(error)) return error;
+  error.message += error.message.ends_with("is not durable") ? "; make it durable, or drop" : "; drop";
+  error.message += " the header Idempotency-Key";
+  return error;
 }
 
 }  // namespace
@@ -54,7 +63,6 @@ bool Responder::finish(Result<Bytes>& answer, bool /*may_run_callbacks*/) {
     note_status(*span_, response.status);
     spans_->record(std::move(*span_));
   }
-  if (has_ignored_key_) response.headers.emplace_back("Idempotency-Key-Ignored", "true");
   exchange_->respond(std::move(response));
   return true;
 }
@@ -65,7 +73,7 @@ void Responder::finish(const Result<void>& outcome) {
 }
 
 Response Responder::response_to(const Result<Bytes>& answer) const {
-  if (!answer) return problem(redactor_.shown_to(exchange_->who, answer.error()));
+  if (!answer) return problem(redactor_.shown_to(exchange_->who, with_cure(answer.error())));
   if (!to_json_) return {202};
   const auto value = to_json_(*answer);
   if (!value) return problem({ErrorCode::no_reply, value.error().message});

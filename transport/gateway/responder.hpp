@@ -27,7 +27,6 @@ class Responder final : public processhub::detail::CallSink {
   const Trace& trace() const { return trace_; }
   /// Success is 200 with the answer, instead of 202.
   void expect_answer(std::function<Result<Json>(const Bytes&)> to_json) { to_json_ = std::move(to_json); }
-  void note_ignored_key() { has_ignored_key_ = true; }
 
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override;
   void finish(const Result<void>& outcome);
@@ -38,7 +37,6 @@ class Responder final : public processhub::detail::CallSink {
   Redactor& redactor_;  ///< the hub ends all calls before it destroys its gateway
   const ExchangePtr exchange_;
   std::function<Result<Json>(const Bytes&)> to_json_{};
-  bool has_ignored_key_ = false;
   Trace trace_{};
   std::shared_ptr<SpanSink> spans_{};
   std::optional<Span> span_{};

@@ -28,7 +28,6 @@ class ProxyTest(BehindNginx):
                                    PAGE | key | {'Origin': 'https://shop.example'})
                 response = connection.getresponse()
                 self.assertEqual((response.status, response.read()), (200, b'%d\n' % total), id)
-                self.assertIsNone(response.headers['Idempotency-Key-Ignored'])
                 self.totals[id] = total
 
     @contextlib.contextmanager

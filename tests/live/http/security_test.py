@@ -40,14 +40,14 @@ class SecurityTest(OrdersTest):
         self.assertIn('told to crash', self.http('POST', 'call/c/crash', token='o').value['detail'])
         self.assertIn('bye', self.http('POST', 'call/c/add', {'bye': 1}, token='x').value['detail'])
 
-        def crash(key=None):
-            problem = self.http('POST', 'call/c/crash', key=key, token='x').value
+        def crash():
+            problem = self.http('POST', 'call/c/crash', token='x').value
             self.assertNotIn('told to crash', str(problem))
             reference = problem['detail'].split()[-1]
             eventually(lambda: re.search(f'reference {reference}: .*told to crash', self.log('a')))
             return problem
 
-        self.assertEqual(crash('key')['code'], 'worker_crashed')
+        self.assertEqual(crash()['code'], 'worker_crashed')
         eventually(lambda: crash()['code'] == 'stopped')  # the child has failed, and names its last crash
         self.assertEqual(crash(), crash())
 

@@ -56,8 +56,8 @@ void check_entry_points(const Port& port, Client& client, const std::string& rig
   if (!key.empty()) headers.push_back("Idempotency-Key: " + key);
   for (const auto* verb : {"call", "cast", "send"}) {
     const auto answer = port.ask(std::string("POST /v1/") + verb + "/shop/3/" + message, "{}", headers);
-    CHECK((message.starts_with("ph.") ? has(answer, "reserved")
-                                      : (status_of(answer) == 403) == is_refused(verb)));
+    const bool lacks_right = status_of(answer) == 403 && !has(answer, "key_unsupported");
+    CHECK((message.starts_with("ph.") ? has(answer, "reserved") : lacks_right == is_refused(verb)));
   }
 }
 

@@ -182,9 +182,6 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
     {"store", "subscription_missing",
      "a node lacks a [durable subscription](../guide/durable-subscriptions.md#add-or-change-a-subscription) "
      "of the others, so its publications do not reach that receiver"},
-    {"store", "idempotency_key_ignored",
-     "in the last 10 minutes the gateway has carried out a request without its `Idempotency-Key`, so a retry "
-     "can count twice"},
     {"store", "store_old_snapshot",
      "a transaction or a replication slot has kept PostgreSQL from removing 5,000 handled messages, which "
      "slows inboxes"},
