@@ -103,7 +103,7 @@ def monitor(page, desk):
 
 def back_up(page, nodes, desk, db):
     """Restores as backup.md says. The totals are then those of the backup, which upgrade() relies on."""
-    db.run(page.block('runuser -u postgres -- pg_dump'))
+    db.run(page.block('(umask 077; runuser -u postgres -- pg_dump'))
     desk.run(ASKS + """hubctl call till-0 add '{"by": 1}'""")
     for node in nodes:
         node.run(f'systemctl stop {UNIT}')

@@ -1,9 +1,5 @@
 #include "core/store/sqlite/row_file.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <cerrno>
 #include <chrono>
 #include <filesystem>
@@ -11,6 +7,7 @@
 #include <system_error>
 
 #include "core/base/hash.hpp"
+#include "core/store/sqlite/file_modes.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/store_file.hpp"
 
@@ -92,16 +89,6 @@ const std::string& refuse_single_byte(const std::string& path) {
   return path;
 }
 
-/// Only for its owner, because args can hold secrets. SQLite gives the log the same permissions.
-const std::string& create_private_file(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0 && errno != EEXIST) throw std::system_error(errno, std::generic_category(), "cannot be created");
-  if (fd >= 0) ::close(fd);
-  // An empty file may have been prepared for this node. Another user's keeps the mode that was chosen for it.
-  if (std::error_code none; std::filesystem::file_size(path, none) == 0) ::chmod(path.c_str(), 0600);
-  return path;
-}
-
 /// A node that has just been killed may still hold the lock.
 FileLock lock_row_file(const std::string& path) {
   FileLock lock(std::filesystem::weakly_canonical(path).string() + ".lock");
@@ -131,12 +118,14 @@ void RowFile::check(const std::string& path, const std::string& hub_id, const Re
   // When it closes, a reader leaves behind the log that it made, and a writer copies one that it found.
   Sqlite db(path, std::filesystem::exists(path + "-wal") ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE);
   read_all_rows(db, hub_id, read_row);
+  check_files_can_be_private(db);
 }
 
 RowFile::RowFile(const std::string& path, const std::string& hub_id, const ReadRow& read_row)
     : open_(std::make_unique<Open>(path)) {
   auto& db = open_->db;
   const auto checksum = read_all_rows(db, hub_id, read_row);
+  make_files_private(db);
   db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   if (!checksum) create_row_tables(db, hub_id);
   open_->checksum = checksum.value_or(0);

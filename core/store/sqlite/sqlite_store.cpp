@@ -13,6 +13,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/store/backend.hpp"
+#include "core/store/sqlite/file_modes.hpp"
 #include "core/store/sqlite/log_limit.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/sqlite_rules.hpp"
@@ -95,7 +96,7 @@ class SqliteBackend final : public Backend {
   SqliteBackend(std::string path, const std::string& hub_id, std::uint32_t format)
       : path_(std::move(path)), lock_(path_ + ".lock") {
     const FileLock::Held locked(lock_, kLockAtStart);
-    db_.emplace(path_);
+    db_.emplace(create_private_file(path_));
     id_ = prepare_file(*db_, hub_id, format);
     db_->run("PRAGMA cache_size = -65536");  // KiB; each key touches an index page of its own
     LogLimit::set_for_writer(*db_);

@@ -21,6 +21,7 @@
 #include "core/api/store_id.hpp"
 #include "core/base/mutex.hpp"
 #include "core/store/row_text.hpp"
+#include "core/store/sqlite/file_modes.hpp"
 #include "core/store/sqlite/schema.hpp"
 #include "core/store/store.hpp"
 
@@ -196,6 +197,7 @@ Result<void> check_place(const std::string& path) {
 
 std::string prepare_file(Sqlite& db, const std::string& hub_id, std::uint32_t format) {
   auto id = id_in(db, hub_id);
+  make_files_private(db);
   db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   if (!id.empty()) return id;
   const auto name = fresh_name();
@@ -214,6 +216,7 @@ Result<std::string> check_sqlite(const std::string& path, const std::string& hub
   Sqlite db(path, std::filesystem::exists(path + "-wal") ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE);
   db.run("BEGIN");  // a node may make the tables meanwhile
   auto id = id_in(db, hub_id);
+  check_files_can_be_private(db);
   // A start does not read all of the file first, and meets such damage later.
   if (Statement pages(db, "PRAGMA integrity_check(1)"); pages.with().step() && pages.text(0) != "ok")
     throw std::runtime_error("is damaged: " +

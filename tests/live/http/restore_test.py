@@ -38,7 +38,7 @@ class RestoreTest(OrdersTest):
         self.hubctl('call', 'kept', 'add', '{"by": 7}')
         before = self.contents()
         (self.folder / 'copy.db').unlink(missing_ok=True)
-        self.run_in_shell(re.search(f'`({self.BACK_UP}[^`]+)`', MANUAL)[1])
+        self.run_in_shell(re.search(f'`(umask 077; {self.BACK_UP}[^`]+)`', MANUAL)[1])
         self.upgrade()
         self.assertEqual(self.add(100, 'paid').value, 100)
         self.assertEqual(self.add(1, verb='send', id='later').status, 202)

@@ -187,6 +187,8 @@ TEST_CASE("monitor: a killed node's children and their takeover are in timeline,
   CHECK(tail.wait_exit(live::patience(std::chrono::seconds(10))) == 0);
   record.send_signal(SIGINT);
   CHECK(record.wait_exit(live::patience(std::chrono::seconds(10))) == 0);
+  using std::filesystem::perms;
+  CHECK(std::filesystem::status(file).permissions() == (perms::owner_read | perms::owner_write));
   const auto again = live::run_program({live::program_path("zmq-monitor"), "record", file, "--for", "1s"});
   CHECK(again.exit == 2);
   CHECK(again.err.find("already exists") != std::string::npos);

@@ -2,6 +2,7 @@
 #include "core/store/sqlite/store_file.hpp"
 
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -200,6 +201,24 @@ TEST_CASE("store: it has gone back if it lacks the last look, unless the node wa
 TEST_CASE("store file: what SQLite would not take as the path of a file is refused") {
   for (const auto* path : {":memory:", "file:shop.db?mode=memory", "sqlite:shop.db"})
     CHECK(open_sqlite(path, "shop").error().code == ErrorCode::invalid);
+}
+
+TEST_CASE("store file: another user's that is open to all is refused by a check and a start" *
+          doctest::skip(::geteuid() != 0)) {
+  constexpr uid_t kNobody = 65'534;
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  REQUIRE(open_sqlite(file, "shop").ok());
+  for (const auto& path : {folder.str(), file, file + ".lock"})
+    std::filesystem::permissions(path, std::filesystem::perms::all);
+  REQUIRE(::seteuid(kNobody) == 0);
+  const auto checked = check_sqlite(file, "shop");
+  const auto opened = open_sqlite(file, "shop");
+  REQUIRE(::seteuid(0) == 0);
+  REQUIRE_FALSE((checked.ok() || opened.ok()));
+  CHECK(opened.error().code == ErrorCode::invalid);
+  CHECK(opened.error().message.ends_with("run chmod o= " + file + "*"));
+  CHECK(checked.error().message == opened.error().message);
 }
 
 }  // namespace store_file_test

@@ -3,6 +3,7 @@
 
 #include <iostream>
 
+#include "core/base/private_file.hpp"
 #include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
@@ -32,9 +33,16 @@ Result<void> read_snapshot(Client& client, std::chrono::milliseconds timeout, co
       });
 }
 
+/// A shell creates the file of `> shop.jsonl` readable for all. Another user's file keeps its mode.
+void make_output_private() {
+  if (struct stat output{}; ::fstat(STDOUT_FILENO, &output) == 0 && is_open_to_all(output))
+    ::fchmod(STDOUT_FILENO, private_mode_of(output));
+}
+
 }  // namespace
 
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress) {
+  make_output_private();
   auto client = connect_to(options.endpoints, command.timeout, options.security, true);
   if (!client) return client.error();
   ListPrinter as_json(std::cout, command);

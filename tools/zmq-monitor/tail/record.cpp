@@ -1,10 +1,14 @@
 #include "tools/zmq-monitor/tail/tail.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 
+#include "core/base/private_file.hpp"
+#include "core/base/unique_fd.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "processhub/topic.hpp"
 #include "tools/zmq-monitor/tail/message_tail.hpp"
@@ -128,6 +132,8 @@ hubctl::VerbRule replay_rule() {
 Result<int> record(const hubctl::Command& command, const hubctl::LookOptions& options, const Tail& tail) {
   const auto& file = command.words[0];
   if (std::filesystem::exists(file)) return {ErrorCode::invalid, file + " already exists"};
+  if (!UniqueFd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, kOwnerOnly)))
+    return {ErrorCode::invalid, file + " cannot be written"};
   std::ofstream out(file, std::ios::binary);
   out << hubctl::to_line(header_of(command, options)) << "\n" << std::flush;
   if (!out) return {ErrorCode::invalid, file + " cannot be written"};
