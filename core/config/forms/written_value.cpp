@@ -56,7 +56,7 @@ Result<std::string_view> unquoted(std::string_view text, Reading reading) {
   if (first.kind == 0) return text;
   const auto inner = text.substr(first.size);
   const bool closed = ends_with_quote(inner, first);
-  if (!closed && reading == Reading::foreign) return text;
+  if (!closed && reading != Reading::plain) return text;
   const auto value = closed ? inner.substr(0, inner.size() - first.size) : inner;
   bool another = false;
   for (std::size_t i = 0; i < value.size(); ++i) another |= quote_at(value.substr(i)) == first;
@@ -75,7 +75,8 @@ bool is_name(std::string_view text) {
 Result<std::string> variable(std::string_view text) {
   const auto split = std::min(text.find(":-"), text.size());
   const std::string name(text.substr(0, split));
-  if (!is_name(name)) return expected("${NAME} or ${NAME:-default}", "${" + std::string(text) + "}");
+  if (!is_name(name))
+    return {ErrorCode::invalid, "expected ${NAME} or ${NAME:-default}; write $${ for a literal ${"};
   const char* value = std::getenv(name.c_str());
   if (value != nullptr && *value != 0) {
     if (text_problem(value).empty()) return std::string(value);
@@ -91,9 +92,11 @@ Result<std::string> variable(std::string_view text) {
                                   ":-default} for a default, or $${ for a literal ${"};
 }
 
+bool is_variable_without_braces(std::string_view text) {
+  return text.starts_with('$') && is_name(text.substr(1));
+}
+
 Result<std::string> with_variables(std::string_view text) {
-  if (text.starts_with('$') && is_name(text.substr(1)))
-    return expected("${" + std::string(text.substr(1)) + "} for a variable of the environment", text);
   std::string out;
   for (auto at = text.find("${"); at != std::string_view::npos; at = text.find("${")) {
     const bool plain = at > 0 && text[at - 1] == '$';
@@ -104,7 +107,8 @@ Result<std::string> with_variables(std::string_view text) {
       continue;
     }
     const auto end = text.find('}');
-    if (end == std::string_view::npos) return {ErrorCode::invalid, "a ${ without its }"};
+    if (end == std::string_view::npos)
+      return {ErrorCode::invalid, "a ${ without its }; write $${ for a literal ${"};
     const auto value = variable(text.substr(0, end));
     if (!value) return value.error();
     out += *value;
@@ -125,8 +129,15 @@ Result<std::string> read_value(std::string_view text, Reading reading) {
   if (reading == Reading::to_the_letter) return std::string(text);
   const auto inner = unquoted(text, reading);
   if (!inner) return inner.error();
-  if (reading == Reading::foreign) return std::string(*inner);
-  return with_variables(as_seen(*inner));
+  if (reading == Reading::unexpanded) return std::string(*inner);
+  if (reading == Reading::foreign) {
+    if (!is_variable_without_braces(text)) return with_variables(*inner);
+    return {ErrorCode::invalid,
+            "write ${NAME} for a variable of the environment, or put a literal $NAME in quotes"};
+  }
+  const auto seen = as_seen(*inner);
+  if (!is_variable_without_braces(seen)) return with_variables(seen);
+  return expected("${" + seen.substr(1) + "} for a variable of the environment", seen);
 }
 
 bool is_quoted(std::string_view text) {
@@ -136,7 +147,7 @@ bool is_quoted(std::string_view text) {
 
 std::string written(const std::string& value, Reading reading) {
   std::string text = value;
-  if (reading == Reading::plain) {
+  if (reading == Reading::plain || reading == Reading::foreign) {
     for (auto at = text.find("${"); at != std::string::npos; at = text.find("${", at + 3))
       text.insert(at, "$");
   }

@@ -13,7 +13,8 @@ namespace processhub::config {
 
 enum class Reading : std::uint8_t {
   plain,         ///< for an option that is known here: without quotes, ${NAME} is filled in
-  foreign,       ///< for one that others know, such as a strategy's: without quotes, ${NAME} is text
+  foreign,       ///< for a plugin's or strategy's: the same, but unusual blanks and a lone quote are text
+  unexpanded,    ///< for key files, whose keys can contain ${: as `foreign`, but ${NAME} is text
   to_the_letter  ///< quotes belong to the value: JSON, and what is passed on
 };
 

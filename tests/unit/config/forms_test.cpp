@@ -209,8 +209,9 @@ TEST_CASE("forms: what cannot be read for sure is one error with line and cause"
        "a default, or $${ for a literal ${"},
       {"name = $HOSTNAME",
        "FILE:1: name: expected ${HOSTNAME} for a variable of the environment, not '$HOSTNAME'"},
-      {"name = ${HOST NAME}", "FILE:1: name: expected ${NAME} or ${NAME:-default}, not '${HOST NAME}'"},
-      {"name = ${HOSTNAME", "FILE:1: name: a ${ without its }"},
+      {"name = ${HOST NAME}",
+       "FILE:1: name: expected ${NAME} or ${NAME:-default}; write $${ for a literal ${"},
+      {"name = ${HOSTNAME", "FILE:1: name: a ${ without its }; write $${ for a literal ${"},
       {"name = a\n[child.${X}]",
        "FILE:2: [child.${X}]: variables are expanded only in values, not in the name of a section"},
       {"zone = \"east", "FILE:1: zone: expected quotes around the whole value, and no such quotes within"},
@@ -244,7 +245,7 @@ TEST_CASE("forms: text that is nobody's business here stays as it stands") {
   const TemporaryFile file(R"(plugin = /opt/my plug-ins, new/lib#1.so
 zone = east;1
 [distribution]
-pattern = ^(a;b|"c")=\d#${PH_FORMS_NAME}$
+pattern = ^(a;b|"c")=\d#$${PH_FORMS_NAME}$
 separator = ;
 [child.a;b]
 type = t

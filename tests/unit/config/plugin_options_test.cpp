@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <cstdlib>
 
+#include "core/config/describe.hpp"
 #include "core/config/draft.hpp"
 
 namespace plugin_options_test {
@@ -37,6 +39,39 @@ TEST_CASE("plugin options: each plugin gets its own section, also in a file with
   CHECK(bank.get<int>("low") == -3);
   CHECK(bank.check_all_known());
   CHECK(config::options_of_plugin(*node, node->plugins[1]).get<std::string>("url") == "http://b");
+}
+
+TEST_CASE("plugin options: variables are expanded as in a strategy's options, and other text stays") {
+  ::setenv("PH_PLUGIN_PASSWORD", "t${ea}", 1);
+  for (const auto& [written, value] :
+       std::map<std::string, std::string>{{"pg://shop:${PH_PLUGIN_PASSWORD}@db", "pg://shop:t${ea}@db"},
+                                          {"${PH_PLUGIN_UNSET:-8}", "8"},
+                                          {"$${HOME}", "${HOME}"},
+                                          {"'$ecret'", "$ecret"},
+                                          {"$2b$12$a$$b$", "$2b$12$a$$b$"},
+                                          {"'tis", "'tis"},
+                                          {"1\u00a0000", "1\u00a0000"}}) {
+    const auto line = "url = " + written + '\n';
+    const auto node =
+        node_of(("plugin = libbank.so\n[plugin.bank]\n" + line).append("[distribution]\n" + line));
+    REQUIRE_MESSAGE(node, node.error().message);
+    CHECK(node->plugin_options.at("bank.url") == value);
+    CHECK(node->hubs.at(0).distribution.options.at("url") == value);
+    const auto printed = node_of(config::describe(*node));
+    CHECK(printed.value().plugin_options == node->plugin_options);
+  }
+}
+
+TEST_CASE("plugin options: a doubtful $ is refused with its cure, and without the value") {
+  for (const auto& [written, cure] : std::map<std::string, std::string>{{"$tulip", "in quotes"},
+                                                                        {"tulip${", "$${"},
+                                                                        {"a${tulip!}", "$${"},
+                                                                        {"tulip${PH_PLUGIN_UNSET}", "$${"}}) {
+    const auto node = node_of("plugin = libbank.so\n[plugin.bank]\npassword = " + written);
+    const auto& why = node.error().message;
+    CHECK_MESSAGE((why.starts_with("n.ini:3: password: ") && why.contains(cure) && !why.contains("tulip")),
+                  why);
+  }
 }
 
 TEST_CASE("plugin options: a flag overrides the environment") {

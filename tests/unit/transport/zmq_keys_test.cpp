@@ -206,6 +206,14 @@ TEST_CASE("a key that is overwritten in place counts at once, and the one before
   CHECK(news.added == std::set<std::string>{after.public_key});
 }
 
+TEST_CASE("a key is read as it stands, although it looks like a variable") {
+  const TemporaryDirectory directory;
+  const auto key = "a${HOME}" + std::string(32, 'b');
+  write_file(directory / "a.pub", "public = " + key + "\n");
+  const auto read = read_public_key(directory / "a.pub");
+  CHECK(read.value() == key);
+}
+
 TEST_CASE("a key's file says who its owner is and what he may do, and other rights count at once") {
   TemporaryDirectory directory;
   const KeyPair keys = new_keys();

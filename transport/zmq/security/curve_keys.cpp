@@ -99,7 +99,7 @@ Result<void> take_line(Contents& contents, std::string_view line) {
             "only `public` and `secret` are known, and `rights`, `ids`, `messages` and `topics` beside a "
             "public key"};
   if (!place->empty()) return {ErrorCode::invalid, fmt::format("`{}` is given twice", name)};
-  const auto value = config::read_value(entry->value, config::Reading::foreign);
+  const auto value = config::read_value(entry->value, config::Reading::unexpanded);
   const bool is_half = name == "public" || name == "secret";
   if (value && (is_half ? is_key(*value) : !value->empty())) {
     *place = *value;
