@@ -41,7 +41,7 @@ std::runtime_error stays_exposed(Sqlite& db, int error) {
 }  // namespace
 
 /// Without O_EXCL, so that it also creates the target of a symbolic link.
-const std::string& create_private_file(const std::string& path) {
+std::string create_private_file(const std::string& path) {
   if (::access(path.c_str(), F_OK) == 0) return path;
   if (!UniqueFd(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, kOwnerOnly)))
     throw std::system_error(errno, std::generic_category(), "cannot be created");
