@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import sqlite3
@@ -25,10 +26,18 @@ class OrdersTest(NodesTest):
     def new_store(self):
         return f'sqlite:{self.folder}/{uuid.uuid4().hex}'
 
-    def fill_with_format(self, number):
+    def read_dump(self, name):
+        """Of tests/compat, with the hub id of this test."""
+        dump = (SOURCE / f'tests/compat/{name}.sql').read_text()
+        return re.sub(r"^(INSERT INTO \S*about .*)'(default|probe)'", rf"\1'{self.folder.name}'", dump,
+                      flags=re.MULTILINE)
+
+    def run_script(self, script):
         with contextlib.closing(sqlite3.connect(self.store.removeprefix('sqlite:'))) as database:
-            dump = (SOURCE / f'tests/compat/format-{number}.sql').read_text()
-            database.executescript(dump.replace("'default'", f"'{self.folder.name}'"))
+            database.executescript(script)
+
+    def fill_with_format(self, number):
+        self.run_script(self.read_dump(f'format-{number}'))
 
     def start_orders(self, *flags, name='a', view=''):
         with mock.patch.dict(os.environ, ORDERS_VIEW=view):
@@ -121,6 +130,8 @@ class OnPostgresql:
         self.sql(f'postgresql://hub@/postgres?host={self.server}', f'CREATE DATABASE {name}')
         return f'postgresql://hub@/{name}?host={self.server}'
 
+    def run_script(self, script):
+        self.sql(self.store, script)
+
     def fill_with_format(self, number):
-        dump = (SOURCE / f'tests/compat/postgresql-{number}.sql').read_text()
-        self.sql(self.store, dump.replace("'probe'", f"'{self.folder.name}'"))
+        self.run_script(self.read_dump(f'postgresql-{number}'))
