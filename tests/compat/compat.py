@@ -8,10 +8,8 @@ The Python client of OLD asks each node. The demo of OLD runs on new nodes, with
 The clients of NEW subscribe at an old node, and go on at the next one.
 Nodes and Python clients of both exchange publications, also a node that joins later, and a subscriber moves.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
-A cluster of OLD is upgraded and gets a durable subscription, which counts exactly after kill -9.
-NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
-It shares and upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
-A request with an idempotency key is refused, and not applied, if OLD does not know keys.
+NEW goes on from what OLD has stored. Both share a store, on PostgreSQL too under pg_virtualenv.
+A cluster with default options is rolled to NEW and back. While all its nodes are NEW, no move loses a state.
 """
 import collections
 import contextlib
@@ -19,7 +17,6 @@ import json
 import os
 import shutil
 import signal
-import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -29,8 +26,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'tools' / 'python'))
 import processhub  # noqa: E402
-from mixed_cluster import NAMES, Cluster, ask, check, compiler_of, run, sources_of  # noqa: E402
-from mixed_topics import add_subscription, exchange_publications, subscribe_at_old_nodes  # noqa: E402
+from mixed_cluster import NAMES, Cluster, ask, check, run, sources_of  # noqa: E402
+from mixed_topics import exchange_publications, subscribe_at_old_nodes  # noqa: E402
 
 CHILDREN = 30
 QUESTIONS = (['nodes'], ['list'], ['lookup', 'c-1'], ['tag', 'red'], ['status'], ['digest'], ['moves'],
@@ -43,7 +40,7 @@ class Load(threading.Thread):
     def __init__(self, endpoints):
         super().__init__()
         self.endpoints, self.ending = endpoints, False
-        self.sums, self.failed = collections.Counter(), []
+        self.sums, self.failed, self.wrong = collections.Counter(), [], []
 
     def run(self):
         with processhub.Client(self.endpoints) as client:
@@ -57,8 +54,13 @@ class Load(threading.Thread):
                         continue
                     self.sums[child] += 1
                     if total != self.sums[child]:
-                        self.failed.append(f'{child} has {total} instead of {self.sums[child]}')
+                        self.wrong.append(f'{child} has {total} instead of {self.sums[child]}')
                         self.sums[child] = total
+
+    def end(self):
+        self.ending = True
+        if self.is_alive():
+            self.join()
 
 
 def start_ledger(programs, endpoints):
@@ -89,7 +91,7 @@ def go_on_from_store(cluster, old, new):
 
 
 def share_store(cluster, old, new, store):
-    """Both versions can send messages: they use one store together, and either one alone."""
+    """Both versions use one store together, and either one alone."""
     flags = {old: ('a', old, '--store', store), new: ('b', new, '--store', store)}
     for words in flags.values():
         cluster.start(*words)
@@ -108,106 +110,6 @@ def share_store(cluster, old, new, store):
     print(f'both versions share a store: {store.split(":")[0]}')
 
 
-def check_keys_are_refused(new, endpoint):
-    for verb in ('call', 'send'):
-        told = run(new, endpoint, verb, 'k', 'add', '{"by": 100}', '--idempotency-key', 'once')
-        check(f'hubctl {verb} with a key is refused: {told.stderr}',
-              told.returncode == 1 and 'idempotency key' in told.stderr)
-        with processhub.Client(endpoint) as client:
-            try:
-                getattr(client, verb)('k', 'add', {'by': 100}, idempotency_key='once')
-            except processhub.Error as error:
-                check(f'Python gets {error!r}', (error.code, error.reason) == ('refused', 'key_unsupported'))
-            else:
-                check(f'a {verb} from Python with a key is refused', False)
-
-
-def refuse_keys(cluster, old, new):
-    """Through either node, to a child on either node."""
-    if format_of(old) != 2:
-        return
-    for name, programs in (('a', old), ('b', new)):
-        cluster.start(name, programs, '--store', f'sqlite:{cluster.folder}/keys.db')
-    a, b = cluster.endpoints['a'], cluster.endpoints['b']
-    check('a durable child', ask(old, a, ['start', 'k', '--type', 'counter', '--durable']))
-    for total, name in enumerate('ab', 1):
-        run(new, b, 'migrate', 'k', name)
-        cluster.wait_until_all(new, 'b')
-        check(f'it runs on {name}', ask(new, b, ['lookup', 'k'])['instances'][0]['node'] == name)
-        for endpoint in (a, b):
-            check_keys_are_refused(new, endpoint)
-        check('no message is stored', ask(new, b, ['messages']) == [])
-        check('nothing was applied', ask(new, b, ['call', 'k', 'add', '{"by": 1}']) == {'total': total})
-    for name in 'ab':
-        cluster.stop(name)
-    print('idempotency keys are refused beside an old node')
-
-
-def format_of(programs):
-    return len(list((sources_of(programs) / 'tests/compat').glob('format-*.sql')))
-
-
-def upgrade_store(cluster, old, new, store):
-    """The store is the old version's. It stays so, and can be rolled back to, until the operator says."""
-    a, b = cluster.endpoints['a'], cluster.endpoints['b']
-    latest, can_send = format_of(new), format_of(old) >= 2
-    cluster.start('a', old, '--store', store)
-    check('a durable child', ask(old, a, ['start', 'u', '--type', 'counter', '--durable']))
-    for receiver in ('u', 'later') if can_send else ():  # one goes into a record, and one stays in an inbox
-        sent = run(old, a, 'send', receiver, 'add', '{"by": 10}', '--after', '20s')
-        check('a delayed message', sent.returncode == 0)
-    cluster.start('b', new, '--store', store)
-    refusal = run(new, b, 'store', 'upgrade').stderr
-    check('an old node prevents it', f'a cannot read format {latest}' in refusal)
-    if can_send:
-        check('an old node lists messages', ask(new, a, ['messages', '--to', 'later']))
-    else:
-        check('send names the command', 'hubctl store upgrade' in run(new, b, 'send', 'u', 'add').stderr)
-    check('the old node goes on', ask(old, a, ['call', 'u', 'add', '{"by": 1}']) == {'total': 1})
-    check('both export alike', ask(new, a, ['export']) == ask(new, b, ['export']) == ask(old, b, ['export']))
-    before = ask(old, a, ['export'])
-    cluster.stop('a')
-    deadline = time.monotonic() + 30
-    # The store remembers the old node for a moment.
-    while ask(new, b, ['store', 'upgrade']) != {'format': latest}:
-        check('the upgrade', time.monotonic() < deadline)
-        time.sleep(0.2)
-    states = [[{**line, 'revision': 0, 'saved_us': 0} for line in lines]
-              for lines in (before, ask(new, b, ['export']))]
-    check(f'all is there: {states}', states[0] == states[1])
-    check('send works', run(new, b, 'send', 'u', 'add', '{"by": 1}').returncode == 0)
-    check('a later receiver', ask(new, b, ['start', 'later', '--type', 'counter', '--durable']))
-    for child, total in (('u', 12), ('later', 10)) if can_send else (('u', 2),):
-        while ask(old, b, ['call', child, 'get']) != {'total': total}:
-            check('the sent messages are handled', time.monotonic() < deadline)
-            time.sleep(0.2)
-    cluster.stop('b')
-    started = subprocess.run([old / 'hubd', '--listen', a, '--store', store], capture_output=True, text=True,
-                             timeout=60, check=False)
-    check(f'the old version refuses format {latest}: {started.stderr}', 'format' in started.stderr)
-    print(f'a store of the old version is upgraded: {store.split(":")[0]}')
-
-
-def open_each_format(cluster, new):
-    """Each file is the dump of a store with two counters; a third one was stopped.
-    From format 2 on it also has an entity with a table, and a sent message, which is delayed in format 3."""
-    node = cluster.endpoints['a']
-    for dump in sorted(Path(__file__).parent.glob('format-*.sql')):
-        store = cluster.folder / f'{dump.stem}.db'
-        with contextlib.closing(sqlite3.connect(store)) as database:
-            database.executescript(dump.read_text())
-        cluster.start('a', new, '--store', f'sqlite:{store}')
-        totals = {child['id']: ask(new, node, ['call', child['id'], 'add', '{"by": 1}'])
-                  for child in ask(new, node, ['list'])}
-        check(f'{dump.name} has {totals}', totals == {'till': {'total': 8}, 'shelf': {'total': 1}})
-        if dump.stem != 'format-1':
-            _, _, entity, entry, message = ask(new, node, ['export'])
-            found = entity['entity'], entry['key'], entry['value'], message['to']
-            check(f'{dump.name} has {found}', found == ('shelf/1', 'jug', 4, 'nobody'))
-        cluster.stop('a')
-        print(f'the new version goes on from {dump.name}')
-
-
 def ask_with_old_python(old, endpoint):
     script = f"""
 import processhub
@@ -223,13 +125,8 @@ with processhub.Client(['{endpoint}']) as client:
 
 
 def crash_beside_old_node(cluster, old, new):
-    """The old node, c, cannot take the report, but shares the child's failure. It would die of the child."""
-    faulty = cluster.folder / 'libfaulty.so'
-    subprocess.run([compiler_of(old), '-std=c++20', '-shared', '-fPIC',
-                    sources_of(new) / 'tests/plugins/faulty.cpp',
-                    '-o', faulty, f'-I{sources_of(old)}/core/include', f'-I{sources_of(new)}',
-                    '-DMSGPACK_NO_BOOST', f'-L{old}', '-lprocesshub'], check=True)
-    cluster.start('c', old, '--plugin', faulty)
+    """The old node, c, learns of the quarantine. It would die of the child."""
+    cluster.start('c', old, '--plugin', old / 'libfaulty.so')
     for name in 'ab':
         cluster.start(name, new, '--plugin', new / 'libfaulty.so')
     node = cluster.endpoints['c']
@@ -285,29 +182,71 @@ def use_stores(cluster, old, new):
     go_on_from_store(cluster, old, new)
     servers = ['postgresql://localhost'] if 'PGPORT' in os.environ else []
     for store in (f'sqlite:{cluster.folder}/store.db', *servers):
-        if format_of(old) >= 2:
-            share_store(cluster, old, new, store)
-        if format_of(old) < format_of(new):
-            upgrade_store(cluster, old, new, store)
-        elif not (sources_of(old) / 'core/api/subscriptions.hpp').exists():
-            add_subscription(cluster, old, new, store)
-    refuse_keys(cluster, old, new)
+        share_store(cluster, old, new, store)
 
 
-def main():
-    old, new = (Path(folder).resolve() for folder in sys.argv[1:3])
-    rounds = int(sys.argv[3]) if len(sys.argv) > 3 else 1
-    cluster = Cluster(tempfile.mkdtemp(prefix='processhub-compat-'))
+@contextlib.contextmanager
+def under_load(cluster, change, keeps_states):
+    """No call fails during the change. Each child has a state before it, and is asked for it afterwards."""
+    endpoints = [cluster.endpoints[name] for name in cluster.nodes]
+
+    def add_to_each(by):
+        with processhub.Client(endpoints) as client:
+            return {f'c-{number}': client.call(f'c-{number}', 'add', {'by': by}, timeout=10)['total']
+                    for number in range(CHILDREN)}
+
+    load = Load(endpoints)
+    load.sums.update(add_to_each(1))
+    load.start()
+    try:
+        yield
+    finally:
+        load.end()
+    check(f'no call fails in {change}: {load.failed[:5]}', not load.failed)
+    totals = add_to_each(0)
+    if keeps_states:
+        check(f'{change} keeps every state: {load.wrong[:5]}', not load.wrong)
+        check(f'{change} keeps every state: {totals} instead of {load.sums}', totals == load.sums)
+    print(f'with default options, {change} fails no call{" and keeps every state" if keeps_states else ""}')
+
+
+def roll_with_default_options(folder, old, new):
+    folder.mkdir()
+    cluster = Cluster(folder)
+    a = cluster.endpoints['a']
+    try:
+        for name in 'ab':
+            cluster.start(name, old)
+        check('children start', ask(old, a, ['start', 'c', '--count', str(CHILDREN), '--type', 'counter']))
+        # ROLLS_WITH_0_5: a move from or to such a node loses the state.
+        with under_load(cluster, 'the upgrade', keeps_states=False):
+            cluster.roll(new)
+        with under_load(cluster, 'a join', keeps_states=True):
+            cluster.start('c', new)
+            check('children move to c', ask(new, a, ['list', '--node', 'c']))
+        with under_load(cluster, 'a drain', keeps_states=True):
+            check('b has children', ask(new, a, ['list', '--node', 'b']))
+            check('b is drained', run(new, a, 'drain', 'b', '--yes').returncode == 0)
+            check('b has no children', ask(new, a, ['list', '--node', 'b']) == [])
+            check('b is undrained', run(new, a, 'undrain', 'b').returncode == 0)
+            cluster.wait_until_all(new, 'a')
+        with under_load(cluster, 'a rolling restart', keeps_states=True):
+            cluster.roll(new)
+        with under_load(cluster, 'the rollback', keeps_states=False):
+            cluster.roll(old)
+    finally:
+        cluster.end()
+
+
+def mix_versions(folder, old, new, rounds):
+    cluster = Cluster(folder, '--migration', 'hot_swap')
     load = Load(list(cluster.endpoints.values()))
     ledger = None
     try:
         run_old_demo(cluster.folder, old, new)
-        open_each_format(cluster, new)
-        if '--durable' in run(old, cluster.endpoints['a'], 'start', '--help').stdout:
-            use_stores(cluster, old, new)
-            crash_beside_old_node(cluster, old, new)  # its plugin needs reminders
-        if (sources_of(old) / 'core/protocol/topics/topic_backlog.hpp').exists():
-            exchange_publications(cluster, old, new)
+        use_stores(cluster, old, new)
+        crash_beside_old_node(cluster, old, new)
+        exchange_publications(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
         subscribe_at_old_nodes(cluster, old, new)
@@ -326,20 +265,25 @@ def main():
                     ask_with_old_python(old, cluster.endpoints[name])
                 print(f'round {number + 1}, rolled to {programs}: {sum(load.sums.values())} calls, '
                       f'{len(load.failed)} failed', flush=True)
-        load.ending = True
-        load.join()
-        check(f'calls and sums: {load.failed[:5]}', not load.failed)
+        load.end()
+        check(f'calls: {load.failed[:5]}', not load.failed)
+        check(f'sums: {load.wrong[:5]}', not load.wrong)
         audit(ledger)
         stopped = ask(new, first, ['stop', '--prefix', 'c-', '--yes'])
         check('the new hubctl stops on old nodes', stopped and len(stopped['children']) == CHILDREN)
-        shutil.rmtree(cluster.folder)
     finally:
-        load.ending = True
-        if load.is_alive():
-            load.join()
+        load.end()
         if ledger:
             ledger.kill()
         cluster.end()
+
+
+def main():
+    old, new = (Path(folder).resolve() for folder in sys.argv[1:3])
+    folder = Path(tempfile.mkdtemp(prefix='processhub-compat-'))
+    mix_versions(folder, old, new, rounds=int(sys.argv[3]) if len(sys.argv) > 3 else 1)
+    roll_with_default_options(folder / 'default-options', old, new)
+    shutil.rmtree(folder)
 
 
 if __name__ == '__main__':

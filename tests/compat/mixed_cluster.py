@@ -1,7 +1,6 @@
 """Nodes of any version on loopback, for compat.py."""
 
 import json
-import re
 import signal
 import socket
 import subprocess
@@ -23,15 +22,15 @@ def free_port():
 
 
 class Cluster:
-    def __init__(self, folder):
-        self.folder = Path(folder)
+    def __init__(self, folder, *options):
+        self.folder, self.options = Path(folder), options
         self.endpoints = {name: f'tcp://127.0.0.1:{free_port()}' for name in NAMES}
         self.nodes = {}
 
     def start(self, name, programs, *more):
         words = [programs / 'hubd', '--name', name, '--listen', self.endpoints[name],
-                 '--migration', 'hot_swap', '--plugin', programs / 'libcounter.so',
-                 '--plugin', programs / 'libledger.so', *more]
+                 '--plugin', programs / 'libcounter.so', '--plugin', programs / 'libledger.so',
+                 *self.options, *more]
         for seed in self.endpoints.values():
             words += ['--seed', seed]
         with open(self.folder / f'{name}.log', 'a', encoding='utf-8') as log:
@@ -58,6 +57,11 @@ class Cluster:
         node.send_signal(signal.SIGTERM)
         check(f'{name} ends in order', node.wait(60) == 0)
 
+    def roll(self, programs):
+        for name in list(self.nodes):
+            self.stop(name)
+            self.start(name, programs)
+
     def end(self):
         for node in self.nodes.values():
             node.kill()
@@ -72,12 +76,6 @@ def run(programs, endpoint, *words):
 def ask(programs, endpoint, words):
     told = run(programs, endpoint, '--json', *words)
     return json.loads(told.stdout) if told.returncode == 0 else None
-
-
-def compiler_of(programs):
-    """A plugin needs the compiler of its hubd."""
-    cache = (programs / 'CMakeCache.txt').read_text(encoding='utf-8')
-    return re.search(r'^CMAKE_CXX_COMPILER:\w+=(.*)', cache, re.MULTILINE)[1]
 
 
 def sources_of(programs):

@@ -1,5 +1,4 @@
-// A worker that counts the publications on `ticks.>`, and the reports of those that it has missed. With
-// WITHOUT_REPORTS it compiles against release 0.4.
+// A worker that counts the publications on `ticks.>`, and the reports of those that it has missed.
 #include <processhub/plugin.hpp>
 
 #include <chrono>
@@ -29,9 +28,7 @@ class Listener : public ph::Worker {
  public:
   static void handlers(ph::Handlers<Listener>& h) {
     h.on<&Listener::tick>(ph::exclusive).on<&Listener::slow_down>().on<&Listener::count>();
-#ifndef WITHOUT_REPORTS
     h.on<&Listener::missed>();
-#endif
   }
   Tally& state() { return tally_; }
   void on_start(ph::StartReason /*reason*/) override { ctx().subscribe("ticks.>"); }
@@ -45,12 +42,10 @@ class Listener : public ph::Worker {
   }
   void slow_down(const SlowDown& m) { tally_.delay = m.ms; }
   Tally count(const Count& /*request*/) const { return tally_; }
-#ifndef WITHOUT_REPORTS
   void missed(const ph::Missed& loss) {
     if (loss.exact) tally_.missed += static_cast<std::int64_t>(loss.count);
     if (!loss.exact && loss.reliable) ++tally_.inexact;
   }
-#endif
 
   Tally tally_{};
 };
