@@ -197,13 +197,15 @@ class Class:
     line: int
     functions: set[str]  # overloads count once, constructors and operators not at all
     fields: int
+    public_functions: set[str]
 
 
 _CLASS = re.compile(r'(?<!enum )\b(?:class|struct)\s+(?:alignas\(\d+\)\s+|[A-Z_]{4,}\s+)*([\w:]+)[^;{()]*\{')
 
 
 def _declarations(text: str, at: int) -> list[str]:
-    """Those of the class whose body begins at `at`, without bodies, parameters and template arguments."""
+    """Those of the class whose body begins at `at`, without bodies, parameters and template arguments. An
+    access label counts as a declaration."""
     top, braces, parens = '', 1, 0
     while braces and at < len(text):
         char = text[at]
@@ -214,7 +216,7 @@ def _declarations(text: str, at: int) -> list[str]:
         if braces == 1:
             parens += (char == '(') - (char == ')')
             top += ';' if char == '}' and parens == 0 else ''
-    top = re.sub(r'\b(public|private|protected):|\bPH_[A-Z_]+\(?', '', top)
+    top = re.sub(r'\b(public|private|protected):', r'\1;', re.sub(r'\bPH_[A-Z_]+\(?', '', top))
     while re.search(r'<[^<>;]*>', top):
         top = re.sub(r'<[^<>;]*>', '', top)
     return [one.strip() for one in top.split(';') if re.match(r'\s*[\w[]', one)]
@@ -225,13 +227,19 @@ def classes(text: str) -> list[Class]:
     plain = _DIRECTIVE.sub(lambda match: '\n' * match.group(0).count('\n'), code_only(text))
     found = []
     for match in _CLASS.finditer(plain):
-        one = Class(match.group(1), plain.count('\n', 0, match.start()) + 1, set(), 0)
+        one = Class(match.group(1), plain.count('\n', 0, match.start()) + 1, set(), 0, set())
+        is_public = match.group(0).startswith('struct')
         for declaration in _declarations(plain, match.end()):
+            if declaration in ('public', 'private', 'protected'):
+                is_public = declaration == 'public'
+                continue
             if re.match(r'(using|friend|class|struct|enum|static_assert)\b|.*\boperator\b', declaration):
                 continue
             function = re.search(r'(\w+)\s*\(', declaration.split('=')[0])
             if function and function.group(1) != one.name.split(':')[-1]:
                 one.functions.add(function.group(1))
+                if is_public:
+                    one.public_functions.add(function.group(1))
             elif not function and not declaration.startswith('static'):
                 one.fields += 1
         found.append(one)

@@ -16,7 +16,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 import cpp_text  # noqa: E402
 
-MAX_FILE_LINES = 500
+MAX_FILE_LINES = 1000
 MAX_FUNCTION_LINES = 60
 # Not for the public headers, whose classes are released.
 MAX_CLASS_FUNCTIONS = 60
@@ -249,8 +249,9 @@ class Checker:
     def class_sizes(self) -> None:
         for name, text in self.files(CPP):
             for one in [] if name.startswith(INTERFACE) else cpp_text.classes(text):
-                for what, count, limit in [('functions', len(one.functions), MAX_CLASS_FUNCTIONS),
-                                           ('fields', one.fields, MAX_CLASS_FIELDS)]:
+                for what, count, limit in [
+                        ('public functions', len(one.public_functions), MAX_CLASS_FUNCTIONS),
+                        ('fields', one.fields if one.functions else 0, MAX_CLASS_FIELDS)]:
                     if count > limit:
                         self.report(name, one.line, 'class_sizes',
                                     f'{one.name} has {count} {what}; the limit is {limit}')

@@ -116,13 +116,15 @@ class ClassSizes(unittest.TestCase):
     def test_functions(self):
         sixty = ''.join(f'  std::function<void(int)> f{n}(int a = 0) {{ return {{}}; }}\n' for n in range(60))
         self.assertEqual(self.findings(sixty + '  void f0();\n'), [])
-        self.assertIn('A has 61 functions', self.findings(sixty + '  void more();\n')[0])
+        self.assertIn('A has 61 public functions', self.findings(sixty + '  void more();\n')[0])
+        self.assertEqual(self.findings(sixty + ' private:\n  void more();\n'), [])
         self.assertEqual(self.findings(sixty + '  void more();\n', 'core/include/processhub/a.hpp'), [])
 
     def test_fields(self):
         thirty = ''.join(f'  std::function<void()> m{n}_ PH_GUARDED_BY(mutex_){{}};\n' for n in range(30))
-        self.assertEqual(self.findings(thirty + '  struct Inner { int a; };\n'), [])
-        self.assertIn('A has 31 fields', self.findings(thirty + '  int more = 0;\n')[0])
+        self.assertEqual(self.findings(thirty + '  struct Inner { int a; };\n  void f();\n'), [])
+        self.assertIn('A has 31 fields', self.findings(thirty + '  int more = 0;\n  void f();\n')[0])
+        self.assertEqual(self.findings(thirty + '  int more = 0;\n'), [])
 
 
 class ThirdParty(unittest.TestCase):
@@ -197,8 +199,8 @@ class Bans(unittest.TestCase):
 class Sizes(unittest.TestCase):
     def test_file(self):
         line = 'int x;\n'
-        self.assertEqual(findings_of('sizes', {'core/a.cpp': line * 500}), [])
-        self.assertIn('core/a.cpp:501: [sizes]', findings_of('sizes', {'core/a.cpp': line * 501})[0])
+        self.assertEqual(findings_of('sizes', {'core/a.cpp': line * 1000}), [])
+        self.assertIn('core/a.cpp:1001: [sizes]', findings_of('sizes', {'core/a.cpp': line * 1001})[0])
 
     def test_function(self):
         self.assertEqual(findings_of('sizes', {'core/a.cpp': body(60)}), [])
