@@ -126,7 +126,8 @@ RowFile::RowFile(const std::string& path, const std::string& hub_id, const ReadR
   auto& db = open_->db;
   const auto checksum = read_all_rows(db, hub_id, read_row);
   make_files_private(db);
-  db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
+  // A copy by VACUUM INTO has no log, and SQLite refuses a checkpoint until a read has opened one.
+  db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; SELECT 1 FROM sqlite_schema");
   if (!checksum) create_row_tables(db, hub_id);
   open_->checksum = checksum.value_or(0);
   db.run(kEmptyLog);

@@ -164,7 +164,9 @@ class RegistryFilesTest(DumpsTest):
             with self.subTest(release=f'0.{minor}'):
                 self.stop_all()
                 self.store = self.new_store()
-                self.run_script(self.read_dump(f'0.{minor}/registry'))
+                # Like a backup by VACUUM INTO, which has no log.
+                dump = self.read_dump(f'0.{minor}/registry')
+                self.run_script(dump.replace('journal_mode = wal', 'journal_mode = delete'))
                 file, self.store = self.store.removeprefix('sqlite:'), ''
                 self.start('a', plugin('archive'), f'--registry_file={file}',
                            f'--config={COMPAT}/static_children.ini', '--discover_interval=100ms',
