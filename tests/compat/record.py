@@ -90,7 +90,7 @@ def store_children(release):
     release.do('call', 'diary', 'branch', {'id': 'annex', 'cover': cover('bob')})
     release.do('call', 'annex', 'write', {'page': page(4, 'annexed')})
     release.do('start', 'gone', '--type', 'diary', '--durable')
-    release.do('stop', 'gone')
+    release.do('erase' if release.minor >= 6 else 'stop', 'gone')
 
 
 def store_entities_and_messages(release):

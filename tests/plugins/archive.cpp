@@ -131,7 +131,11 @@ struct Trip {
 #if RECORDING >= 4
     if (plan.races && steps.patched("race")) {
       const auto limit = steps.sleep("limit", std::chrono::hours(plan.rest_hours + 1));
-      co_return "winner " + std::to_string(co_await steps.first_of("race", sleep, limit));
+      const auto winner = co_await steps.first_of("race", sleep, limit);
+#if RECORDING >= 6
+      (co_await (winner == 0 ? sleep : limit)).ignore();
+#endif
+      co_return "winner " + std::to_string(winner);
     }
 #endif
     const auto slept = co_await sleep;

@@ -78,8 +78,8 @@ class MissingStoreTest(OrdersTest):
         self.store = ''
         metrics = f'127.0.0.1:{self.reserve_port()}'
         self.start_orders(f'--metrics={metrics}')
-        self.assertEqual(self.add(5).value, 5)
-        self.assertRegex(self.run_tool('zmq-monitor', 'doctor', check=False), 'lose every change: order')
+        self.assertEqual(self.add(5).value['code'], 'refused')
+        self.assertRegex(self.run_tool('zmq-monitor', 'doctor', check=False), 'are refused: order')
         with urllib.request.urlopen(f'http://{metrics}/metrics', timeout=20) as page:
             self.assertRegex(page.read().decode(), r'durable_without_store{.*type="order".* 1')
         checked = subprocess.run([BUILD / 'hubd', '--check', '--listen=tcp://127.0.0.1:0', plugin('orders')],
