@@ -76,8 +76,8 @@ TurnEnd WorkerTurn::answer_retries() {
 WorkerTurn::Step WorkerTurn::run_sources(DurableTurn& durable) {
   auto step = run_deferred();
   if (step != Step::done || durable.full()) return step;
-  if (durable.dormancy_report != DurableTurn::Report::none) return report_dormancy(durable);
   if (cell_->activity()->is_exclusive() || durable.open_transaction() != nullptr) return run_batch();
+  if (durable.dormancy_report != DurableTurn::Report::none) return report_dormancy(durable);
   for (int offset = 0; offset < DurableTurn::kSources; ++offset) {
     const auto source = durable.source_at(offset);
     if (source == DurableTurn::from_mailbox && inbox_goes_first(*cell_)) continue;
