@@ -268,6 +268,17 @@ class WarningTest(unittest.TestCase):
             self.assertEqual(typed(Keeper(hint, type(value)()).load(keeper.save())), typed(loaded))
             self.assertEqual(keeper.type.warnings, [])
 
+    def test_dicts_inside_a_state_keep_the_classes_that_the_constructor_gives_them(self):
+        def initial():
+            shared = Counter()
+            return {'days': defaultdict(lambda: defaultdict(int)), 'in': shared, 'out': shared}
+
+        keeper = Keeper(None, {**initial(), 'in': Counter('aa'), 'out': Counter('b')})
+        keeper.state['days']['mon']['x'] += 1
+        loaded = Keeper(None, initial()).load(keeper.save())
+        self.assertEqual(typed(loaded), typed(keeper.state))
+        self.assertEqual(loaded['days']['mon']['y'] + loaded['days']['tue']['x'], 0)
+
 
 @processhub.worker('planner')
 class Planner:

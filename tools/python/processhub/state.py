@@ -241,8 +241,10 @@ class State:
     def load(self, worker: Any, data: bytes) -> None:
         state, self._newer, self._loaded = self._read(data)
         initial = getattr(worker, 'state', None)
-        if isinstance(initial, dict) and type(initial) is not dict and type(state) is dict:
-            initial.clear()  # a defaultdict or Counter keeps its class
+        with _more_frames():
+            state = _with_dict_classes(initial, state)
+        if isinstance(initial, dict) and type(initial) is not dict and type(state) is type(initial):
+            initial.clear()  # other attributes may refer to it
             initial.update(state)
         elif state is not None or self._shared.allows_none and initial is not None:
             worker.state = state
@@ -259,6 +261,22 @@ class State:
         _set_state(worker, assign(getattr(worker, 'state', None), stored, set(), reused))
         kept = [(reused.get(key, one), fields) for key, (one, fields) in loaded.items()]
         self._loaded = {id(one): (one, fields) for one, fields in kept}
+
+
+def _with_dict_classes(initial: Any, loaded: Any) -> Any:
+    """A defaultdict or Counter of the constructor's state keeps its class, also inside other dicts."""
+    if type(loaded) is not dict or not isinstance(initial, dict):
+        return loaded
+    factory = getattr(initial, 'default_factory', None)
+    for key, value in loaded.items():
+        if type(value) is dict and (key in initial or factory):
+            loaded[key] = _with_dict_classes(initial[key], value)
+    if type(initial) is dict:
+        return loaded
+    kept = copy.copy(initial)  # the constructor may have put one object in two places
+    kept.clear()
+    kept.update(loaded)
+    return kept
 
 
 def _set_state(worker: Any, state: Any) -> None:
