@@ -90,8 +90,9 @@ bool WorkerCell::free_to_freeze() {
     return durable_ && (is_workflow() || freeze.how == Freeze::without_state) ? durable_->has_waiting_caller()
                                                                               : turn().owes_answers();
   };
+  // Nobody may see the state in the middle of an exclusive handler, and that includes the next worker.
+  const bool is_forced = is_asked_to_freeze() && freeze.is_forced && !activity_->is_exclusive();
   // A passive replica's requests are dropped, so no answer comes.
-  const bool is_forced = is_asked_to_freeze() && freeze.is_forced;
   const bool free = is_forced || ((follows() || !expects_answers()) && changes_waiting.load() == 0 &&
                                   !activity_->is_exclusive() && !owes_answers());
   auto* link = existing_link();

@@ -85,6 +85,10 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
   start.reason = reason;
   start.shutdown_timeout = shutdown_timeout(child);
   start.prepare = child.only_prepared;
+  if (state != nullptr && !keep_state)
+    unused_states_[child.uid] = state;
+  else
+    unused_states_.erase(child.uid);
   start.state = std::move(state);
   start.keep_state = keep_state;
   const auto& kind = *child.spec->spec.kind;
@@ -96,6 +100,13 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
     start.tells_saves = tells_saves_;
   }
   ctx_.emit(std::move(start));
+}
+
+/// After a crash. A state that came with the child is kept until a worker has started with it.
+void Supervisor::relaunch(LocalChild& child) {
+  const auto unused = unused_states_.find(child.uid);
+  if (unused == unused_states_.end()) return launch(child, StartReason::restart);
+  launch(child, StartReason::move, unused->second);
 }
 
 LocalChild& Supervisor::add(const Child& child, std::uint64_t epoch, Role role) {
@@ -242,6 +253,9 @@ void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers)
   const auto ended = std::move(child);
   children_.give_back(ended.number);
   const bool live = lives(ended.uid);
+  if (unused_states_.erase(ended.uid) != 0 && live && ended.crashes)
+    ctx_.note(LogPart::moves, LogLevel::warn, "loses its state, because no worker has started with it here",
+              ended.spec->spec.id);
   if (ended.only_prepared) {
     PH_CHECK(prepared_ > 0);
     --prepared_;
@@ -256,7 +270,9 @@ void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers)
 
 void Supervisor::on(const event::WorkerUp& up) {
   auto* known = running_as(up.serial);
-  if (known == nullptr || known->state != LocalState::starting) return;
+  if (known == nullptr) return;
+  unused_states_.erase(known->uid);
+  if (known->state != LocalState::starting) return;
   auto& child = *known;
   child.state = LocalState::running;
   child.may_defer_moves = up.may_defer_moves;
@@ -358,7 +374,7 @@ void Supervisor::try_again(const Uid& uid) {
 
 void Supervisor::restart_now(LocalChild& child) {
   write_row(child, InstanceState::restarting);
-  launch(child, StartReason::restart);
+  relaunch(child);
 }
 
 void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
@@ -371,6 +387,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     return restart_now(child);
   }
   if (!down.is_bystander) ++ctx_.stats.worker_crashes;
+  if (down.state_refused) unused_states_.erase(child.uid);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
@@ -517,7 +534,7 @@ void Supervisor::tick() {
     PH_CHECK(child->state == LocalState::backoff &&
              child->crashes->restart_at == backoff_.begin()->first.first);
     backoff_.erase(backoff_.begin());
-    launch(*child, StartReason::restart);
+    relaunch(*child);
   }
   while (const auto uid = retries_.take_due()) try_again(*uid);
   while (!rests_.empty() && rests_.begin()->first <= ctx_.now)

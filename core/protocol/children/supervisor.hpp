@@ -74,7 +74,7 @@ struct LocalChild {
 enum class Urgency : std::uint8_t {
   serves,  ///< it takes all messages
   holds,   ///< it takes only answers and callbacks
-  forced,  ///< it freezes after its present turn, whatever is open
+  forced,  ///< it freezes after its present turn, unless an exclusive handler is open
 };
 
 class SupervisorEvents {
@@ -171,6 +171,8 @@ class Supervisor {
   /// `state`.
   void retire(const LocalChild& child, std::shared_ptr<const Bytes> state);
   bool is_exiting() const { return exits_at_ != kNever; }
+  /// If this node exits: the last moment at which a child can still be handed over.
+  Time last_handover() const;
   void cancel_freeze(const LocalChild& child) { ctx_.emit(effect::CancelFreeze{child.serial}); }
   /// A frozen one goes on, under a higher epoch if one is given.
   void thaw(LocalChild& child, std::uint64_t epoch);
@@ -232,6 +234,7 @@ class Supervisor {
   bool refuses_state(const LocalChild& child, const event::WorkerDown& down);
   void launch(LocalChild& child, StartReason reason, std::shared_ptr<const Bytes> state = {},
               bool keep_state = false);
+  void relaunch(LocalChild& child);
   void write_row(const LocalChild& child, InstanceState state);
   bool lives(const Uid& uid) const;
   void forget(LocalChild& child, std::vector<PostedMessage> leftovers);
@@ -267,6 +270,7 @@ class Supervisor {
   std::uint64_t last_serial_ = 0;
   std::size_t prepared_ = 0;
   std::map<Uid, event::Brought> brought_{};
+  std::map<Uid, std::shared_ptr<const Bytes>> unused_states_{};  ///< until on_start has returned
   /// What a successor starts with.
   struct Inheritance {
     std::shared_ptr<const Bytes> state{};

@@ -87,7 +87,7 @@ Duration Supervisor::plan_hold(const LocalChild& child, Rest& rest) const {
     if (left - usual > whole / 2) return usual;
     if (rest.patient) return whole;  // it ends with its node
     rest.limit = "drain_timeout";
-    return std::max(left - std::min(kToHandOver, whole / 10), kShortestPhase);
+    return std::max<Duration>(last_handover() - ctx_.now, kShortestPhase);
   }
   if (ctx_.now - rest.since < ctx_.config.max_move_delay) return usual;
   if (std::exchange(rest.has_held_long, true) && rest.patient) return usual;
@@ -108,6 +108,11 @@ void Supervisor::pause_resting(const LocalChild& child, std::string why) {
 void Supervisor::on_exiting() {
   exits_at_ = ctx_.now + ctx_.config.drain_timeout;
   hurry_rests();
+}
+
+Time Supervisor::last_handover() const {
+  PH_CHECK(is_exiting());
+  return exits_at_ - std::min(kToHandOver, Duration(ctx_.config.drain_timeout) / 10);
 }
 
 void Supervisor::set_store_lost(bool lost) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -41,6 +42,7 @@ void Handover::use(MovePlan plan) {
 
 bool Handover::carries(const Child& child) const {
   if (child.durable() || plan_.hot) return !child.durable();
+  if (!child.spec) return false;  // it was stopped during its move
   const auto type = hash64(child.spec->spec.kind->type);
   const auto offers_it = [&](NodeId node) {
     const auto member = membership_.members().find(node);
@@ -126,7 +128,7 @@ bool Handover::merge_into(const LocalChild& local, NodeId winner) {
   if (out != nullptr && out->serial != local.serial) out = nullptr;
   if (out == nullptr) {
     const auto* child = registry_.find(local.uid);
-    const bool has_state = plan_.hand_over_state && child != nullptr && child->spec && carries(*child);
+    const bool has_state = plan_.hand_over_state && child != nullptr && carries(*child);
     if (!has_state || local.state != LocalState::running || local.demoting) return false;
     out = &begin(local, winner);
   }
@@ -463,6 +465,22 @@ void Handover::list(std::vector<MoveInfo>& out) const {
   for (const auto& [uid, in] : incoming_) list_one(uid, in.from, ctx_.self(), in.phase, in.since, out);
 }
 
+void Handover::list(std::vector<Concern>& out) const {
+  std::size_t count = 0;
+  std::string example;
+  for (const auto& uid : std::views::keys(stuck_)) {
+    const auto* child = registry_.find(uid);
+    const auto* local = supervisor_.find(uid);
+    if (child == nullptr || local == nullptr) continue;
+    const auto why = why_stuck(*local, child->has_owner(ctx_.self()));
+    if (!why.empty() && count++ == 0) example = "'" + local->spec->spec.id + "': " + why;
+  }
+  if (count == 0) return;
+  out.push_back({"state_stuck", false,
+                 "the move of " + children_text(count) + " has failed, such as " + example,
+                 "remove that cause before this node stops, or the state is lost"});
+}
+
 void Handover::tick() {
   if (ctx_.now < look_due_) return;
   look_due_ = kNever;
@@ -508,8 +526,14 @@ void Handover::on_overdue(const Uid& uid, Outgoing& out) {
   }
 }
 
-/// A hot move is postponed for a busy worker. A cold move interrupts its handlers, as a stop would.
+/// A hot move is postponed for a busy worker. A cold move interrupts its handlers, as a stop would. A node
+/// that exits makes no second attempt, so it waits as long as it can for a handler that cannot be
+/// interrupted.
 void Handover::hurry_freeze(const LocalChild& local, Outgoing& out) {
+  if (out.urgency == Urgency::forced && supervisor_.is_exiting() && ctx_.now < supervisor_.last_handover()) {
+    out.due = supervisor_.last_handover();
+    return;
+  }
   if (out.urgency >= (plan_.hot ? Urgency::holds : Urgency::forced))
     return supervisor_.cancel_freeze(local);  // answered in any case
   out.urgency = out.urgency == Urgency::serves ? Urgency::holds : Urgency::forced;

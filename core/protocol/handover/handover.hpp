@@ -118,6 +118,7 @@ class Handover {
   std::string why_stuck(const LocalChild& local, bool belongs_here) const;
   /// What is under way, in order of uid.
   void list(std::vector<MoveInfo>& out) const;
+  void list(std::vector<Concern>& out) const;
   void on_session_end(NodeId peer);
   void on_member_gone(NodeId node);
   void flush();

@@ -168,6 +168,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   out->entities = report_entities(hub);
   hub.statics.list(out->concerns);
   hub.families.list(out->concerns);
+  hub.handover.list(out->concerns);
   if (!child.empty()) out->child = report_child(hub, child);
   return out;
 }

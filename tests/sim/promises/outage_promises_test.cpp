@@ -25,7 +25,9 @@ struct Minority : ProbeCluster {
 
 /// Asks a node for its concerns, as `doctor` does.
 struct InspectedNode : ClusterObserver, ProbeCluster {
-  InspectedNode() : ProbeCluster({.nodes = {"a"}}) { cluster.observe(*this); }
+  explicit InspectedNode(const Setup& setup = {.nodes = {"a"}}) : ProbeCluster(setup) {
+    cluster.observe(*this);
+  }
   void on_effect(const SimNode& /*node*/, const protocol::Effect& effect) override {
     const auto* query = get_if<protocol::effect::AdminQuery>(&effect);
     if (query != nullptr && query->report) report = query->report;
@@ -76,6 +78,22 @@ TEST_CASE("promises: a temporary child on a silent node is removed after purge_i
   lab.cluster.run_for(4s);  // the interval begins when the silence is noticed
   for (const auto& node : lab.all_but(holder)) CHECK(lab.cluster.node(node).registry().empty());
   CHECK(lab.count("x start") == 1);
+}
+
+TEST_CASE("promises: doctor hears of a child whose state is too large to move") {
+  InspectedNode lab({.nodes = {"a"}, .config = {.max_message_size = 64 << 10}});
+  const auto ids = {"p", "q", "r", "s", "t", "u", "v", "w"};
+  for (const auto* id : ids) {
+    lab.start({.id = id});
+    lab.run_in(id, [](Probe& probe) { probe.text.assign(100'000, 'x'); });
+  }
+  CHECK_FALSE(lab.reports("state_stuck"));
+  lab.cluster.add_node("b", {"a"});
+  lab.cluster.run_for(20s);
+  CHECK(lab.reports("state_stuck"));
+  for (const auto* id : ids) lab.run_in(id, [](Probe& probe) { probe.text.clear(); });
+  lab.cluster.run_for(2min);
+  CHECK_FALSE(lab.reports("state_stuck"));
 }
 
 TEST_CASE("promises: if most nodes are silent, a temporary child is removed only after forget") {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -18,18 +19,30 @@ namespace {
 // clang-format off
 struct Append { using ph_answer = std::size_t; std::size_t bytes = 0; PROCESSHUB_FIELDS(bytes) };
 struct Hang   { using ph_answer = void; PROCESSHUB_FIELDS() };
+struct Bracket { using ph_answer = void; int seconds = 0; PROCESSHUB_FIELDS(seconds) };
 // clang-format on
 
 struct Notebook : ph::Worker {
-  static void handlers(ph::Handlers<Notebook>& h) { h.on<&Notebook::append>().on<&Notebook::hang>(); }
-  void on_start(ph::StartReason /*why*/) override { most = std::max(most, ++running); }
+  static void handlers(ph::Handlers<Notebook>& h) {
+    h.on<&Notebook::append>().on<&Notebook::hang>().on<&Notebook::bracket>(ph::exclusive);
+  }
+  void on_start(ph::StartReason /*why*/) override {
+    if (is_disk_missing) throw std::runtime_error("the disk is missing");
+    most = std::max(most, ++running);
+  }
   void on_stop(ph::StopReason /*why*/) override { --running; }
   std::size_t append(const Append& m) { return text.append(m.bytes, 'x').size(); }
   ph::Task<> hang(Hang /*unused*/) { co_await ctx().sleep(1h); }
+  ph::Task<> bracket(Bracket m) {
+    text += '(';
+    co_await ctx().sleep(std::chrono::seconds(m.seconds));
+    text += ')';
+  }
   std::string& state() { return text; }
   std::string text{};
   static inline int running = 0;
   static inline int most = 0;
+  static inline bool is_disk_missing = false;
 };
 
 /// A version that cannot read the state of a Notebook.
@@ -45,6 +58,7 @@ struct Desk : ph::testing::Cluster {
                  .types = ph::WorkerTypes{}.add<Notebook>("notebook"),
                  .config = ph::HubConfig::from_text(config).value()}) {
     Notebook::running = Notebook::most = 0;
+    Notebook::is_disk_missing = false;
     add_node("a");
     REQUIRE(settle());
     REQUIRE(start("a", {{.id = "n", .type = "notebook"}}));
@@ -105,6 +119,45 @@ TEST_CASE("cold handover: a handler that does not end delays the move by 3 s, an
   CHECK((desk.now() - before >= 3s && desk.now() - before < 4s));
   CHECK(desk.size("b") == 5);
   CHECK(desk.run_until([&] { return hanging.ready(); }, 1s));
+}
+
+TEST_CASE("cold handover: a state never moves in the middle of an exclusive handler") {
+  for (const int seconds : {4, 12, 20}) {
+    for (const bool leaves : {false, true}) {
+      CAPTURE(seconds);
+      CAPTURE(leaves);
+      Desk desk("weight = 100\ndrain_timeout = 22s");
+      desk.add_node("b", [](ph::HubConfig& config) { config.weight = 1; });
+      REQUIRE(desk.settle());
+      REQUIRE(desk.owner_of("n") == "a");
+      const auto open = desk.begin_call("b", "n", Bracket{seconds}, 1min);
+      desk.run_for(100ms);
+      if (leaves)
+        REQUIRE(desk.leave("a"));
+      else
+        desk.add_node("c", [](ph::HubConfig& config) { config.weight = 10'000; });
+      desk.run_for(1min);
+      CHECK(desk.runs_on("n") == std::vector<std::string>{leaves ? "b" : "c"});
+      CHECK(desk.size("b") == 7);
+      CHECK(desk.run_until([&] { return open.ready(); }, 1s));
+    }
+  }
+}
+
+TEST_CASE("cold handover: the state outlasts an on_start that fails for a while on the new node") {
+  for (const auto outage : {1s, 60s}) {
+    CAPTURE(outage.count());
+    Desk desk;
+    Notebook::is_disk_missing = true;
+    desk.add_node("b", [](ph::HubConfig& config) { config.weight = 10'000; });
+    REQUIRE(desk.run_until([] { return Notebook::running == 0; }, 20s));
+    desk.run_for(outage);
+    Notebook::is_disk_missing = false;
+    REQUIRE(desk.run_until([] { return Notebook::running == 1; }, 1min));
+    REQUIRE(desk.settle());
+    CHECK(desk.runs_on("n") == std::vector<std::string>{"b"});
+    CHECK(desk.size("b") == 5);
+  }
 }
 
 TEST_CASE("cold handover: a state that is too large stays, until its node leaves") {

@@ -77,10 +77,14 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
      "are waiting for the other nodes, or are outdated"},
     {"children", "native_crash",
      "a child has [crashed a node](../guide/when-a-worker-crashes.md#segfaults) and is quarantined"},
-    {"children", "child_failed", "a child could not start, or crashed too often"},
+    {"children", "child_failed",
+     "a child could not start or crashed too often, or a durable one has ended itself"},
     {"children", "crash_loop", "a child keeps crashing, too slowly to count as failed"},
     {"children", "runs_nowhere missing_type",
      "no node has a child's role or type, or moves are frozen; a node lacks a type that it should run"},
+    {"children", "state_stuck",
+     "a child cannot move, because its state cannot be saved or sent; or it has moved, and cannot read its "
+     "state"},
     {"children", "runs_twice", "a child without replicas keeps running on several nodes"},
     {"children", "files_changed",
      "static children differ from the config files; run `hubctl apply`, or `hubctl erase` for a durable "
