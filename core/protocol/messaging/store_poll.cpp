@@ -12,6 +12,7 @@ namespace processhub::protocol {
 namespace {
 constexpr Duration kPurgeEvery = std::chrono::minutes(1);
 constexpr Duration kOldMessage = std::chrono::minutes(1);
+constexpr const char* kHasFailed = "has failed";
 
 std::string counted_text(std::uint64_t count, const char* one, const char* many) {
   return (count >= store::kMostCounted ? "at least " : "") + std::to_string(count) +
@@ -58,7 +59,7 @@ void StorePoll::on_purged(const store::Purge::Answer& answer) {
 /// Null: it can take them.
 const char* StorePoll::why_stray(const std::string& id) const {
   const auto* child = registry_.winner(id);
-  if (child != nullptr && !child->is_entity() && child->value->failed) return "has failed";
+  if (child != nullptr && !child->is_entity() && child->value->failed) return kHasFailed;
   if (child != nullptr && !child->is_entity()) return child->durable() ? nullptr : "is not durable";
   const auto kind = activations_.kind_of(id);
   if (kind == EntityKind::durable) return nullptr;
@@ -177,8 +178,10 @@ void StorePoll::list(std::vector<Concern>& out) const {
     out.push_back({"messages_undeliverable", false,
                    "sent messages wait for '" + example.first + "', which " + example.why +
                        (count > 1 ? ", and for " + std::to_string(count - 1) + " more" : ""),
-                   "start it as a durable child, or declare a durable entity type; otherwise list the "
-                   "messages with hubctl messages, and drop them"});
+                   example.why == kHasFailed
+                       ? "they are handled when it runs again; hubctl lookup shows why it has failed"
+                       : "start it as a durable child, or declare a durable entity type; otherwise list the "
+                         "messages with hubctl messages, and drop them"});
   if (!totals_ || (totals_->messages == 0 && totals_->dead_letters == 0) ||
       !placement_.facts().partitions().polls(0))
     return;

@@ -26,7 +26,8 @@ Result<NodeId> MoveOperation::find_target(const Child* child) const {
   if (hub_->is_entity(id))
     return {ErrorCode::invalid, "'" + shortened(id) + "' is an entity, which runs where its key belongs"};
   if (child == nullptr) return no_such_child(id);
-  if (child->value->failed) return {ErrorCode::invalid, "'" + id + "' is failed: restart it first"};
+  if (child->value->failed)
+    return {ErrorCode::invalid, "'" + id + "' is failed: restart it first, or drain its node"};
   if (child->op != 0) return {ErrorCode::invalid, "'" + id + "' is being started, stopped or moved"};
   return hub_->owners.target(node_, *child);
 }

@@ -181,7 +181,7 @@ const std::vector<Fault>& faults() {
              live::done);
          for (int i = 0; i < 6; ++i) lab.cluster.ask("a", {"call", "broken", "crash", "{}"});
        },
-       "child_failed", any, "crashed too often: 'broken'"},
+       "child_failed", any, "failed: 'broken'"},
       {"wrong CURVE key",
        [](Lab& lab) {
          lab.start_outsider("w", {"--secret_key_file", lab.key("stranger.key")});

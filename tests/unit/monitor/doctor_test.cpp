@@ -248,9 +248,10 @@ TEST_CASE("doctor: an id is an argument in what it advises, and text where it is
   inside(of.before.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   inside(of.now.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   CHECK(only(examine(of)).advice ==
-        "hubctl lookup 'x;id>out;' shows why; a permanent child is tried again by itself, and hubctl restart "
-        "'x;id>out;' tries now; if its record "
-        "cannot be read, hubctl reset 'x;id>out;' erases the record");
+        "hubctl lookup 'x;id>out;' shows why, and hubctl restart 'x;id>out;' tries again; a permanent child "
+        "that "
+        "has crashed is tried again by itself; a durable child that has finished keeps its state until it is "
+        "erased");
   of = well();
   of.journals = {
       {"a",

@@ -154,10 +154,10 @@ struct Trouble {
   bool of_each_move;  ///< so it is for a moment with each that moves: what counts is the same child twice
 };
 constexpr std::array kTroubles = {
-    Trouble{"failed_children", "child_failed", "could not start, or crashed too often",
-            "hubctl lookup ID shows why; a permanent child is tried again by itself, and hubctl restart ID "
-            "tries now; if its record cannot be read, "
-            "hubctl reset ID erases the record",
+    Trouble{"failed_children", "child_failed", "failed",
+            "hubctl lookup ID shows why, and hubctl restart ID tries again; a permanent child that has "
+            "crashed is "
+            "tried again by itself; a durable child that has finished keeps its state until it is erased",
             false},
     Trouble{"children_nowhere", "runs_nowhere", "without a node",
             "zmq-monitor explain ID shows what the child is waiting for", false},
