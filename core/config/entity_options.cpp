@@ -46,7 +46,7 @@ std::string get_entity_executor(const EntityChoice& choice) {
 using E = EntityChoice;
 constexpr std::array kEntityOptions{
     EntityOption{"durable", "true or false",
-                 "keep the state in the store while the entity is dormant; default: false",
+                 "keep the state in the store while the entity is dormant; a type with a state must set it",
                  set_parsed<&E::durable, parse_flag>, get_chosen_flag<&E::durable>},
     EntityOption{"idle", "duration", "time without a message until the entity is dormant; default: 2min",
                  set_parsed<&E::idle, parse_positive_duration>,
