@@ -251,7 +251,8 @@ TEST_CASE("doctor: an id is an argument in what it advises, and text where it is
         "hubctl lookup 'x;id>out;' shows why, and hubctl restart 'x;id>out;' tries again; a permanent child "
         "that "
         "has crashed is tried again by itself; a durable child that has finished keeps its state until it is "
-        "erased");
+        "erased; "
+        "as a last resort for a damaged record, hubctl reset 'x;id>out;' discards the state");
   of = well();
   of.journals = {
       {"a",

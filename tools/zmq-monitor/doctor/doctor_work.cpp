@@ -157,7 +157,8 @@ constexpr std::array kTroubles = {
     Trouble{"failed_children", "child_failed", "failed",
             "hubctl lookup ID shows why, and hubctl restart ID tries again; a permanent child that has "
             "crashed is "
-            "tried again by itself; a durable child that has finished keeps its state until it is erased",
+            "tried again by itself; a durable child that has finished keeps its state until it is erased; "
+            "as a last resort for a damaged record, hubctl reset ID discards the state",
             false},
     Trouble{"children_nowhere", "runs_nowhere", "without a node",
             "zmq-monitor explain ID shows what the child is waiting for", false},
