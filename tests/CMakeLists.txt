@@ -168,6 +168,13 @@ if(TARGET hubd)
   endforeach()
 endif()
 
+if(TARGET hubd AND NOT PROCESSHUB_SANITIZE)
+  add_test(NAME live/python_vanished_node COMMAND /usr/bin/python3 -B
+    "${CMAKE_CURRENT_SOURCE_DIR}/live/clients/python_vanished_node.py" "${PROJECT_BINARY_DIR}")
+  set_tests_properties(live/python_vanished_node PROPERTIES LABELS live TIMEOUT 120 SKIP_RETURN_CODE 77
+    ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
+endif()
+
 foreach(name IN ITEMS python/tally_example live/http_handlers)
   if(TEST ${name})
     set_property(TEST ${name} APPEND PROPERTY LABELS quick)

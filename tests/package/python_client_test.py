@@ -230,6 +230,34 @@ def nodes_are_reached_by_ipv6_and_by_name(build):
             processhub.Client(node.endpoint.replace('[::1]', 'localhost')).close()
 
 
+def each_address_of_a_name_is_tried(build):
+    def resolve(name, *_, **__):
+        assert name == 'hub.test'
+        may_answer.wait()
+        return [(socket.AF_INET, 0, 0, '', (f'127.0.0.{last}', 0)) for last in (2, 3, 4)]
+
+    may_answer = threading.Event()
+    with running_node(build, listen='tcp://127.0.0.4:0') as node, mock.patch('socket.getaddrinfo', resolve):
+        name = node.endpoint.replace('127.0.0.4', 'hub.test')
+        assert 'not resolved in time' in raised(processhub.Error, processhub.Client, name, timeout=0.1).text
+        may_answer.set()
+        for kind in processhub.Client, SharedClient:
+            kind(name).close()
+    with mock.patch('socket.getaddrinfo', side_effect=socket.gaierror('no such name')):
+        assert 'no such name' in raised(processhub.Error, processhub.Client, name, timeout=0.5).text
+
+
+def a_client_stays_with_its_cluster(build):
+    with running_node(build, '--hub.id', 'shop') as node:
+        client = processhub.Client(node.endpoint)
+    with client:
+        with running_node(build, '--hub.id', 'trial', listen=node.endpoint):
+            error = raised(processhub.Error, client.call, 'till', 'get', timeout=1)
+            assert error.code == 'refused' and "this is hub 'trial', not 'shop'" in error.text, error
+        with running_node(build, '--hub.id', 'shop', listen=node.endpoint):
+            assert raised(processhub.Error, client.call, 'till', 'get').code == 'no_such_child'
+
+
 def either_server_key_is_accepted(build, folder):
     (folder / 'allow').mkdir()
     for name, where in ('old', folder), ('new', folder), ('app', folder / 'allow'):
@@ -450,6 +478,8 @@ def main():
         a_key_that_is_removed_ends_in_an_error(build, Path(folder))
         a_node_that_hangs_is_left_and_a_slow_child_is_waited_for(build, folder)
     nodes_are_reached_by_ipv6_and_by_name(build)
+    each_address_of_a_name_is_tried(build)
+    a_client_stays_with_its_cluster(build)
     an_idle_client_does_not_reconnect(build)
     with tempfile.TemporaryDirectory() as folder:
         either_server_key_is_accepted(build, Path(folder))

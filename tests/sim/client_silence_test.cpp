@@ -1,4 +1,4 @@
-// A client whose nodes are frozen, or that has nothing to say for minutes.
+// A client whose nodes are frozen or replaced, or that has nothing to say for minutes.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -60,6 +60,25 @@ TEST_CASE("client silence: the frozen node of a child is left, and the gateway s
   }
   world.check_leaves("b");
   CHECK(world.client->gateway().name() == "a");
+}
+
+TEST_CASE("client silence: a node of another cluster at a known address gets no request") {
+  SimCluster cluster({});
+  cluster.add_node("a", {});
+  cluster.add_node("t", {}, {}, [](HubConfig& config) { config.hub_id = "trial"; });
+  cluster.pause("t");
+  auto& client = cluster.add_client("client", {"a", "t"});
+  cluster.run_for(3s);
+  REQUIRE(client.gateway().name() == "a");
+  cluster.crash("a");
+  cluster.resume("t");
+  REQUIRE(cluster.run_until([&] { return client.gateway().name() != "a"; }, 5s));
+  const auto& call = cluster.call("client", "x", "get", {}, 20s);
+  REQUIRE(cluster.run_until([&] { return call.done(); }, 30s));
+  CHECK(call.error.value_or(Error{}).code == ErrorCode::refused);
+  cluster.restart("a");
+  cluster.run_for(5s);
+  CHECK(client.gateway().name() == "a");
 }
 
 TEST_CASE("client silence: while all nodes are frozen, a call waits") {

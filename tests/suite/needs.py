@@ -27,6 +27,7 @@ OTHERS = {
     r'examples/(\w+)': (r'example_\1_test', ''),
     'live/network_demo': ('demo zmq-monitor', 'iproute2'),
     'live/checkout_demo': ('demo', ''),
+    'live/python_vanished_node': ('hubd', f'{PYTHON} iproute2'),
     'live/containers': ('hubd hubctl zmq-monitor plugin_counter', 'iproute2 python3-yaml curl'),
     r'checks/(linked_first\w+|ordinary_code)': (r'\1', ''),
     'checks/exit_in_handler': ('exit_in_handler', ''),

@@ -4,7 +4,6 @@ docs/reference/wire.md describes. Programs use the package processhub."""
 import collections
 import contextlib
 import os
-import re
 import secrets
 import struct
 import time
@@ -19,6 +18,7 @@ from processhub.encoding import _simplify, decode
 from processhub.errors import Error
 from processhub.keys import KEYED, Key, key_bytes, key_unsupported
 from processhub.queries import FIND, find_unsupported
+from processhub.routes import Route
 from processhub.subscriptions import Subscriptions
 from processhub.times import EPOCH as EPOCH  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401
@@ -38,6 +38,9 @@ CLIENT_ID = 'python', 1  # the same for all, because a node keeps each distinct 
 FRAME_TARGET = 64 * 1024
 WINDOW = 256
 QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, and for its answer
+# As for nodes: TCP ends a connection within some ten seconds if the other machine is gone without a word.
+TCP_OPTIONS = {zmq.TCP_KEEPALIVE: 1, zmq.TCP_KEEPALIVE_IDLE: 5, zmq.TCP_KEEPALIVE_INTVL: 2,
+               zmq.TCP_KEEPALIVE_CNT: 3, zmq.TCP_MAXRT: 10_000}
 BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nothing is listening at that address',
           zmq.EVENT_DISCONNECTED: 'the connection was lost',
           zmq.EVENT_HANDSHAKE_FAILED_AUTH: 'it does not accept our key'}
@@ -76,24 +79,6 @@ class Broken(Exception):
     """The connection ended; the text says why."""
 
 
-class Route:
-    """Which IP version and server key the next connection to one address tries. Only a failed attempt shows
-    that the other one is needed. Used by the thread that connects."""
-
-    def __init__(self, endpoint: str) -> None:
-        self.endpoint = endpoint
-        # Not always on: ZeroMQ would then ignore the IPv4 address of a name that has both, such as localhost.
-        self.ipv6 = '[' in endpoint or endpoint.count(':') > 2
-        self._is_name = not self.ipv6 and not re.fullmatch(r'tcp://[\d.]+:\d+', endpoint)
-        self.failed_handshakes = 0
-
-    def note_failure(self, reached: bool) -> None:
-        if reached:
-            self.failed_handshakes += 1
-        elif self._is_name:
-            self.ipv6 = not self.ipv6
-
-
 def _close_sockets(socket: Any, monitor: Any, process: int) -> None:
     if os.getpid() == process:
         socket.disable_monitor()
@@ -107,6 +92,10 @@ class Session:
     def __init__(self, context: zmq.Context, route: Route, keys: Any, topics: Subscriptions,
                  deadline: float) -> None:
         self.endpoint = endpoint = route.endpoint
+        try:
+            address = route.next_address(deadline)
+        except OSError as error:
+            raise Broken(f'{endpoint}: {error}') from error
         self._reached = self._handshake_done = False
         self.replies: collections.deque[tuple[int, bytes]] = collections.deque()
         self._topics, self.leaving, self.reports_losses = topics, False, False
@@ -124,11 +113,13 @@ class Session:
         # and ZeroMQ then blocks for ever. With -1 it would not report that nobody listens.
         self._socket.setsockopt(zmq.RECONNECT_IVL, 2**29)
         self._socket.setsockopt(zmq.SNDHWM, 0)  # WINDOW is the limit
-        self._socket.setsockopt(zmq.IPV6, route.ipv6)
+        self._socket.setsockopt(zmq.IPV6, '[' in address or address.count(':') > 2)
+        for option, value in TCP_OPTIONS.items():
+            self._socket.setsockopt(option, value)
         if keys:
             public, secret, *servers = keys
             self._socket.curve_publickey, self._socket.curve_secretkey = public, secret
-            self._socket.curve_serverkey = servers[route.failed_handshakes % len(servers)]
+            self._socket.curve_serverkey = servers[route.failed_handshakes[address] % len(servers)]
         self._monitor = self._socket.get_monitor_socket()
         # Before its context is collected, which would wait for ever for sockets that are garbage, too.
         self._finalizer = weakref.finalize(self, _close_sockets, self._socket, self._monitor, os.getpid())
@@ -137,14 +128,14 @@ class Session:
         self._poller.register(self._socket, zmq.POLLIN)
         self._poller.register(self._monitor, zmq.POLLIN)
         try:
-            self._socket.connect(endpoint)
+            self._socket.connect(address)
             self._greet(deadline)
         except zmq.ZMQError as error:
             self.close()
             raise Broken(f'{endpoint}: {error}') from error
         except BaseException:
-            if not self._handshake_done:
-                route.note_failure(self._reached)
+            if self._reached and not self._handshake_done:
+                route.failed_handshakes[address] += 1
             self.close()
             raise
 
@@ -284,7 +275,7 @@ class Session:
         offers = dict(enumerate(hello[4])).get(10) or ()
         self.has_store, self._takes_keys = A_STORE in offers, KEYS_AND_VIEWS in offers
         self._confirms = CONFIRMS in offers
-        self.incarnation = hello[4][0][1]
+        self.hub_id, self.incarnation = hello[2], hello[4][0][1]
         self.note_clock(dict(enumerate(hello)).get(16, 0))
         self.reports_losses = dict(enumerate(hello)).get(17, False)
         self._id = hello[9]

@@ -240,6 +240,13 @@ void ClientCore::on_frame(Time now, LinkId id, std::string_view frame) {
   auto& session = found->second.session;
   const bool greeted = session.state() != ClientSession::State::greeting;
   session.on_frame(now_, frame);
+  if (!greeted && session.state() == ClientSession::State::open) {
+    if (!hub_id_) hub_id_ = session.hub_id();
+    // A node of another cluster may have got the address of ours. Nothing has been sent to it yet.
+    if (session.hub_id() != *hub_id_)
+      return drop(id, {ErrorCode::refused, found->second.endpoint + ": this is hub '" + session.hub_id() +
+                                               "', not '" + *hub_id_ + "'"});
+  }
   if (!greeted) found->second.greeted = now_;
   found->second.silence.heard();
   if (session.idle()) found->second.one_way = false;

@@ -153,7 +153,8 @@ class ClientCore {
   const NodeId self_;
   ClientPort& port_;
   const bool one_node_;
-  bool over_ = false;  ///< its one node is gone
+  bool over_ = false;                    ///< its one node is gone
+  std::optional<std::string> hub_id_{};  ///< of the first node that has answered
   Time now_{};
   std::map<LinkId, Link> links_{};
   LinkId last_link_ = 0;

@@ -75,6 +75,7 @@ void ClientSession::on_hello(Time now, std::string_view body) {
   // A hello that answers another nonce belongs to an earlier client at the same address.
   if (!h || h->echo_nonce != nonce_ || state_ != State::greeting) return;
   node_ = h->self.id;
+  hub_id_ = std::move(h->hub_id);
   clock_.note(now, h->clock);
   if (h->longest_message > 0) longest_ = h->longest_message;
   has_store_ = offers_store(h->self.types);

@@ -52,6 +52,7 @@ class ClientSession {
   State state() const { return state_; }
   const std::string& why() const { return why_; }
   NodeId node() const { return node_; }
+  const std::string& hub_id() const { return hub_id_; }
   /// Bytes of a message that the node takes.
   std::uint64_t longest() const { return longest_; }
   /// Some of its cluster's children may be durable.
@@ -101,6 +102,7 @@ class ClientSession {
   State state_ = State::greeting;
   std::string why_{};
   NodeId node_{};
+  std::string hub_id_{};
   std::uint64_t longest_ = ~std::uint64_t{0};
   bool has_store_ = false;
   bool takes_keys_and_queries_ = false;

@@ -29,10 +29,11 @@ from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error, _code_name
 from processhub.keys import Key
 from processhub.queries import FIND, Filter, Query, ViewPage
+from processhub.routes import Route
 from processhub.subscriptions import MOST_NUMBERS as MOST_NUMBERS  # noqa: F401
 from processhub.subscriptions import OnMissed, Subscriptions
 from processhub.subscriptions import TopicMessage as TopicMessage
-from processhub_session import CONTROL, DATA, QUIET, Broken, Route, Session, envelope, pack, unpack
+from processhub_session import CONTROL, DATA, QUIET, Broken, Session, envelope, pack, unpack
 from processhub_session import matches as matches  # noqa: F401
 from processhub_session import confirmed_publication, with_key
 from processhub_session import to_datetime as to_datetime  # noqa: F401
@@ -88,6 +89,7 @@ class Client:
         self._routes: dict[str, Route] = {}
         self._process, self._context = os.getpid(), zmq.Context()
         self._session: Any = None
+        self._hub_id: str | None = None  # of the first node that has answered
         self._number = 0
         self._caller, self._last_call, self._has_store = secrets.randbits(64), 0, False
         self._died: set[int] = set()  # incarnations of nodes that were lost with the present call
@@ -412,6 +414,7 @@ class Client:
                     route = self._routes.setdefault(node, Route(node))
                     self._session = Session(self._context, route, self._keys, self._topics, one)
                     greeted = time.monotonic()
+                    self._check_hub(self._session)
                     self._learn(deadline)
                     self._told, self._why = None, ''
                     if self._topics.since:
@@ -426,6 +429,13 @@ class Client:
                 if time.monotonic() >= deadline:
                     raise _refused(self._why)
             time.sleep(min(0.05, max(0.0, deadline - time.monotonic())))  # all refused: one may just be starting
+
+    def _check_hub(self, session: Session) -> None:
+        """A node of another cluster may have got the address of ours."""
+        if self._hub_id is None:
+            self._hub_id = session.hub_id
+        if session.hub_id != self._hub_id:
+            raise Broken(f"{session.endpoint}: this is hub '{session.hub_id}', not '{self._hub_id}'")
 
     def _learn(self, deadline: float) -> None:
         """The other nodes, for the day when this one dies."""
