@@ -58,8 +58,11 @@ class PostgresqlReader final : public Reader {
     if (format_ < kLatestFormat) format_ = read_format(db_, store_id_);
     if (format_ < 2) return Status{Outcome::conflict};
     const auto left = std::clamp<Duration>(deadline - boot_now(), milliseconds(1), std::chrono::hours(1));
-    db_.queue("SELECT set_config('statement_timeout', $1, true)",
-              {std::to_string(std::chrono::ceil<milliseconds>(left).count())});
+    // A pooler keeps this connection when its server comes back as a standby, which may never catch up.
+    db_.queue("SELECT set_config('statement_timeout', $1, true), pg_is_in_recovery()",
+              {std::to_string(std::chrono::ceil<milliseconds>(left).count())}, [](const Rows& rows) {
+                if (rows.text(0, 1) == "t") throw ServerAway("the server has become a standby");
+              });
     queue_format(db_, store_id_, format_);
     Answer answer;
     queue_single(db_, format_, {&request, &answer});

@@ -97,6 +97,13 @@ class Server {
     port_ = std::move(port);
     start();
   }
+  /// It comes back as a standby that follows nobody.
+  void restart_as_standby() {
+    stop();
+    const std::ofstream signal(data() + "/standby.signal");
+    process_.emplace(run({program("postgres"), "-D", data(), "-k", folder_.path(), "-h", host_}));
+    REQUIRE(eventually([&] { return sql("SELECT pg_is_in_recovery()") == "t\n"; }, 60s));
+  }
   /// As in a restart of the machine: clients are cut off.
   void stop() {
     process_->send_signal(SIGINT);

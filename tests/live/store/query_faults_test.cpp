@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/clock.hpp"
 #include "core/store/queue/query_threads.hpp"
 #include "core/store/queue/store_thread.hpp"
 #include "tests/live/store/either_store.hpp"
@@ -142,6 +143,19 @@ TEST_CASE("queries: the first one after a restart of postgresql succeeds" * doct
     node.database.server().start();
     CHECK(node.count("1") == 1);
   }
+}
+
+TEST_CASE("queries: none is answered by a server that has become a standby behind pgbouncer" *
+          doctest::skip(!has_pgbouncer())) {
+  EitherStore database(Database::pgbouncer);
+  const auto backend = database.open().value();
+  const auto reader = backend->open_reader();
+  reader->deadline = processhub::boot_now() + 10min;
+  const store::Request request = store::ListEntities{{}, {}, 1, true};
+  CHECK_NOTHROW(reader->read(request));
+  database.server().restart_as_standby();
+  REQUIRE(eventually([&] { return database.server().sql("SELECT 1", database.address()) == "1\n"; }, 60s));
+  CHECK_THROWS_WITH(reader->read(request), "the server has become a standby");
 }
 
 }  // namespace query_faults_test
