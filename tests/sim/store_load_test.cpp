@@ -122,6 +122,20 @@ TEST_CASE("overload: sends get the store's capacity, and exactly the confirmed o
   CHECK(site.count_of(tally(0)) == good(sends));
 }
 
+TEST_CASE("a node that leaves gracefully does not log that its lease has ended") {
+  for (auto delay = 0ms; delay < 1s; delay += 100ms) {
+    CAPTURE(delay.count());
+    Site site;
+    site.cluster.add_node("b", {"a"});
+    site.cluster.add_node("c", {"a"});
+    site.cluster.run_for(5s + delay);
+    REQUIRE(good(site.add_to_each(10)) == 10);
+    site.cluster.pause("c");  // the leaver waits a second for it to confirm the last words
+    site.await(&site.cluster.leave("b"));
+    CHECK_FALSE(site.has_logged("lease in the store has ended"));
+  }
+}
+
 TEST_CASE("overload: a burst that fits within its timeouts is served, and costs no lease") {
   for (const bool lease_connection : {false, true}) {
     Site site({.store_wait = 4s});

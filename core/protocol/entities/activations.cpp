@@ -293,7 +293,8 @@ void Activations::on_store_rewound() {
 
 void Activations::on(const store::KeepLease& asked, const store::KeepLease::Answer& answer) {
   if (!leases_.on(asked, answer)) return;
-  if (asked.lease != 0)
+  // The other nodes end the lease of a node as soon as they hear that it has left.
+  if (asked.lease != 0 && !membership_.has_said_leave())
     ctx_.log(LogPart::children, LogLevel::warn,
              "this node's lease in the store has ended: its entities are activated again");
   end_durable_ones();

@@ -344,6 +344,7 @@ void Membership::set_host_ready(std::uint64_t type, bool is_ready) {
 }
 
 void Membership::say_leave(std::uint64_t table_version) {
+  has_said_leave_ = true;
   for (auto peer : up_peers()) links_.send(peer, Lane::control, Leaving{ctx_.self(), table_version});
   events_.publish_news({ctx_.self(), Verdict::left, self_.refutation});
 }

@@ -83,6 +83,7 @@ class Membership final : private SuspicionEvents {
   bool joined() const { return self_.status != MemberStatus::joining; }
   MemberRecord self_record() const { return self_; }
   void say_leave(std::uint64_t table_version);
+  bool has_said_leave() const { return has_said_leave_; }
   /// Every node that is up is told. Should it come back all the same, it joins like any other. `invalid`: no
   /// node of this name is down.
   Result<void> forget(std::string_view name);
@@ -153,6 +154,7 @@ class Membership final : private SuspicionEvents {
   Links& links_;
   MembershipEvents& events_;
   MemberRecord self_{};
+  bool has_said_leave_ = false;
   MemberTable members_;
   OfferTable offers_{self_, members_};
   AgreedView view_{};
