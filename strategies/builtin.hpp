@@ -92,8 +92,8 @@ Result<std::unique_ptr<PartitionTolerance>> make_majority_quorum(const StrategyO
 
 // Dynamic quorum: a side that lost too large a share of the cluster within a window of time runs nothing.
 
-/// Options: quorum_size (percent that must be left, default 51), threshold_time (30s), quorum_lease (2s),
-/// trust_refused (false).
+/// Options: initial_cluster_size (1), quorum_size (percent that must be left, default 51), threshold_time
+/// (30s), quorum_lease (2s), trust_refused (false).
 Result<std::unique_ptr<PartitionTolerance>> make_dynamic_quorum(const StrategyOptions& options);
 
 }  // namespace processhub

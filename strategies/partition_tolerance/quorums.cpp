@@ -78,7 +78,7 @@ class DynamicQuorum final : public PartitionTolerance {
   std::string_view name() const override { return "dynamic_quorum"; }
   QuorumPlan plan() const override { return plan_; }
   std::size_t needed(const QuorumView& view) const override {
-    return std::max<std::size_t>(1, (view.seats * percent_ + 99) / 100);
+    return view.formed ? std::max<std::size_t>(1, (view.seats * percent_ + 99) / 100) : plan_.formed_by;
   }
 
  private:
@@ -89,10 +89,11 @@ class DynamicQuorum final : public PartitionTolerance {
 }  // namespace
 
 Result<std::unique_ptr<PartitionTolerance>> make_dynamic_quorum(const StrategyOptions& options) {
-  QuorumOptions read(options, {"quorum_size", "threshold_time"});
+  QuorumOptions read(options, {"initial_cluster_size", "quorum_size", "threshold_time"});
   const auto percent = read.number("quorum_size", kDefaultPercent, 100);
   auto plan = read.plan();
   plan.count_seats = true;
+  plan.formed_by = read.number("initial_cluster_size", 1, 10'000);
   plan.forget_after = read.duration("threshold_time", kDefaultThreshold, std::chrono::milliseconds(100));
   if (read.mistake() != nullptr) return *read.mistake();
   return std::unique_ptr<PartitionTolerance>(std::make_unique<DynamicQuorum>(percent, plan));

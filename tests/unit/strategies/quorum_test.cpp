@@ -53,6 +53,8 @@ TEST_CASE("dynamic quorum: the share of the seats, rounded up, at least one") {
   CHECK(needed(make_dynamic_quorum, most, 1) == 1);
   CHECK(needed(make_dynamic_quorum, {}, 4) == 3);
   CHECK(needed(make_dynamic_quorum, {}, 0, false) == 1);
+  CHECK(needed(make_dynamic_quorum, {{"initial_cluster_size", "3"}}, 0, false) == 3);
+  CHECK(needed(make_dynamic_quorum, {{"initial_cluster_size", "3"}}, 3) == 2);
   CHECK(needed(make_dynamic_quorum, {{"quorum_size", "100"}}, 7) == 7);
   CHECK((*make_dynamic_quorum({{"threshold_time", "5s"}}))->plan().forget_after == 5s);
   CHECK((*make_dynamic_quorum({}))->plan().forget_after == 30s);
