@@ -288,6 +288,7 @@ Future<StopResult> Client::stop_by_tag(std::string tag, StopOptions options) {
   if (!impl_) return runtime::MovedFrom();
   return impl_->stop("stop", "tag", std::move(tag), options);
 }
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is that of Hub::erase_children
 Future<StopResult> Client::erase_children(std::vector<std::string> ids, StopOptions options) {
   if (!impl_) return runtime::MovedFrom();
   return impl_->stop("erase", "ids", std::move(ids), options);

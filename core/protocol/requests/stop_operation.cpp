@@ -138,7 +138,9 @@ void StopOperation::select_children_of(const std::string& parent, std::size_t& b
   }
   const auto slots = registry.children_of(parent, static_cast<Slot>(next_), budget);
   for (const auto slot : slots) {
-    if (budget == 0 || !select(std::string(registry.at(slot)->spec->spec.id), --budget)) return;
+    if (budget == 0) return;
+    --budget;
+    if (!select(std::string(registry.at(slot)->spec->spec.id), budget)) return;
     next_ = slot + 1;
   }
   has_begun_ = slots.empty() && budget > 0 && !family_.is_searching();
