@@ -170,7 +170,7 @@ class [[nodiscard]] Result {
   /// True if `*` and `->` give the outcome of each child, whether or not all went well.
   bool has_report() const requires detail::IsReport<T> { return has_value(); }
   explicit operator bool() const& requires(!std::is_same_v<T, bool>) { return ok(); }
-  [[gnu::unavailable(
+  [[PROCESSHUB_VENDOR::unavailable(
       "a Result<bool> is no condition: write ok() for its success, or value() for its bool")]] explicit
   operator bool() const& requires std::is_same_v<T, bool>;
   /// States that a failure does not matter here. A workflow needs this to continue after a cancelled step.
