@@ -101,7 +101,7 @@ def findings_in(unit: Unit, build: Path, wanted: Lines) -> list[str]:
         ["clang-tidy-22", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
          *(["--checks=-misc-unused-using-decls"] if is_header else []),  # a header has them for others
          str(unit.files[0] if is_header else joined),
-         "--", "-xc++", "-Wno-unknown-warning-option", *unit.flags,
+         "--", "-xc++", "-Wno-unknown-warning-option", "-ferror-limit=0", *unit.flags,
          *(f"-iquote{folder}" for folder in sorted({file.parent for file in unit.files}))],
         capture_output=True, text=True, check=False)
     joined.unlink()
