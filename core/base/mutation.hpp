@@ -56,6 +56,9 @@ enum class Mutation : std::uint8_t {
   trusts_first_attempts,        ///< a first attempt of a caller that was forgotten counts as a new call
   forgets_thrown_calls,         ///< a call whose handler threw is not remembered
   mail_jumps_the_queue,         ///< a new message is put before those that wait in the mailbox
+  moves_amid_exclusive,         ///< a cold move takes the state while an exclusive handler is open
+  leave_skips_handler,          ///< a node that leaves does not wait for a handler that it cannot interrupt
+  drops_unused_state,           ///< a child whose on_start throws after a move starts again from its args
   handles_mail_twice,           ///< a turn runs the handler of a cast twice
   passivates_without_state,     ///< a passivated worker is recreated from its args
   late_batches_count,           ///< the store takes a late copy of a request for an entity

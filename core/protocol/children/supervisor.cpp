@@ -9,6 +9,11 @@
 
 namespace processhub::protocol {
 
+namespace {
+/// A new owner asks for its child several times within this pause.
+constexpr Duration kAwaitsMove = std::chrono::seconds(2);
+}  // namespace
+
 LocalChild* Supervisor::find(const Uid& uid) {
   const auto number = by_uid_.find(uid);
   return number == kNoNumber ? nullptr : &children_[number];
@@ -67,14 +72,19 @@ RunReason run_reason(StartReason reason) {
 }
 }  // namespace
 
-void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<const Bytes> state,
-                        bool keep_state) {
+void Supervisor::set_next_state(const Uid& uid, NextState state) {
+  if (state.bytes == nullptr)
+    next_states_.erase(uid);
+  else
+    next_states_[uid] = std::move(state);
+}
+
+void Supervisor::launch(LocalChild& child, StartReason reason) {
   if (child.serial != 0) by_serial_.erase(key_of(child.serial));
   child.serial = ++last_serial_;
   child.resting = false;
   child.reason = run_reason(reason);
   child.state = child.only_prepared ? LocalState::prepared : LocalState::starting;
-  if (child.crashes) child.crashes->restart_at = kNever;
   by_serial_.set(key_of(child.serial), child.number);
   effect::StartWorker start;
   start.serial = child.serial;
@@ -85,12 +95,10 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
   start.reason = reason;
   start.shutdown_timeout = shutdown_timeout(child);
   start.prepare = child.only_prepared;
-  if (state != nullptr && !keep_state)
-    unused_states_[child.uid] = state;
-  else
-    unused_states_.erase(child.uid);
-  start.state = std::move(state);
-  start.keep_state = keep_state;
+  if (const auto next = next_states_.find(child.uid); next != next_states_.end()) {
+    start.state = next->second.bytes;
+    start.keep_state = next->second.reader == NextState::Reader::keeper;
+  }
   const auto& kind = *child.spec->spec.kind;
   start.hosted = child.hosted = kind.hosted || isolated_.contains(kind.type);
   if (child.is_entity()) {
@@ -104,9 +112,7 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
 
 /// After a crash. A state that came with the child is kept until a worker has started with it.
 void Supervisor::relaunch(LocalChild& child) {
-  const auto unused = unused_states_.find(child.uid);
-  if (unused == unused_states_.end()) return launch(child, StartReason::restart);
-  launch(child, StartReason::move, unused->second);
+  launch(child, next_states_.contains(child.uid) ? StartReason::move : StartReason::restart);
 }
 
 LocalChild& Supervisor::add(const Child& child, std::uint64_t epoch, Role role) {
@@ -130,8 +136,8 @@ void Supervisor::start(const Child& child, std::uint64_t epoch, Role role, Start
   auto brought = brought_.extract(child.uid);
   if (!brought.empty()) local.restarts = brought.mapped().restarts + 1;  // later than there
   if (!unseen) write_row(local, InstanceState::starting);
-  if (!brought.empty()) return launch(local, StartReason::move, std::move(brought.mapped().state));
-  launch(local, reason);
+  if (!brought.empty()) set_next_state(local.uid, {std::move(brought.mapped().state)});
+  launch(local, brought.empty() ? reason : StartReason::move);
 }
 
 void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardown) {
@@ -144,13 +150,13 @@ void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardo
     ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
   if (child->state == LocalState::stopping && !ends) return;
   child->stop_reason = reason;
-  const auto retired = retired_.extract(uid);
-  if (retired && retired.mapped().is_down) {
+  const auto retirement = std::exchange(child->retirement, Retirement::none);
+  if (retirement == Retirement::done) {
     child->state = LocalState::stopping;
     return forget(*child, {});
   }
   if (child->state == LocalState::backoff || child->state == LocalState::failed) {
-    if (child->crashes) backoff_.erase({child->crashes->restart_at, child->uid});
+    end_backoff(*child);
     return forget(*child, {});
   }
   bool listed =
@@ -159,7 +165,7 @@ void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardo
   child->state = LocalState::stopping;
   child->demoting = false;
   if (listed) write_row(*child, reason == StopReason::move ? InstanceState::moving : InstanceState::stopping);
-  if (!ends && !retired) ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
+  if (!ends && retirement == Retirement::none) ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
 }
 
 bool Supervisor::restart(const Uid& uid) {
@@ -167,12 +173,14 @@ bool Supervisor::restart(const Uid& uid) {
   if (child == nullptr) return false;
   if (child->renewed) return true;
   if (child->state == LocalState::backoff) {
-    backoff_.erase({child->crashes->restart_at, child->uid});
-    launch(*child, StartReason::restart);
+    end_backoff(*child);
+    relaunch(*child);
     return true;
   }
   if (child->state != LocalState::running) return false;
-  if (successors_.erase(uid) != 0) events_.on_prepare_failed(*child, "it is being restarted manually", false);
+  next_states_.erase(uid);
+  if (std::exchange(child->is_successor, false))
+    events_.on_prepare_failed(*child, "it is being restarted manually", false);
   stop_to_renew(*child, StopReason::restart);
   return true;
 }
@@ -200,7 +208,8 @@ void Supervisor::move_to_host(LocalChild& child) {
   const auto isolated = isolated_.find(child.spec->spec.kind->type);
   if (isolated == isolated_.end()) return;
   if (child.is_entity()) return stop(child.uid, StopReason::move, isolated->second);
-  if (successors_.erase(child.uid) != 0) events_.on_prepare_failed(child, "it moves into a host", false);
+  if (std::exchange(child.is_successor, false))
+    events_.on_prepare_failed(child, "it moves into a host", false);
   child.reason = RunReason::move;
   stop_to_renew(child, StopReason::move, isolated->second);
 }
@@ -217,11 +226,8 @@ void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
   } else if (child.durable()) {  // promoted
     launch(child, child.reason == RunReason::move ? StartReason::move : StartReason::takeover);
   } else {
-    const auto successor = successors_.find(child.uid);
-    if (successor == successors_.end())
-      launch(child, down.state ? StartReason::move : StartReason::restart, down.state);
-    else
-      launch(child, StartReason::move, std::move(successor->second.state), successor->second.keep_state);
+    if (!next_states_.contains(child.uid)) set_next_state(child.uid, {down.state});
+    relaunch(child);
   }
   if (!down.leftovers.empty()) events_.on_undelivered(std::move(down.leftovers), id);
 }
@@ -248,19 +254,12 @@ bool Supervisor::lives(const Uid& uid) const {
 
 void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers) {
   by_uid_.erase(child.uid);
-  by_serial_.erase(key_of(child.serial));
-  end_succession(child.uid);
+  if (child.serial != 0) by_serial_.erase(key_of(child.serial));
+  next_states_.erase(child.uid);
   const auto ended = std::move(child);
   children_.give_back(ended.number);
   const bool live = lives(ended.uid);
-  if (unused_states_.erase(ended.uid) != 0 && live && ended.crashes)
-    ctx_.note(LogPart::moves, LogLevel::warn, "loses its state, because no worker has started with it here",
-              ended.spec->spec.id);
-  if (ended.only_prepared) {
-    PH_CHECK(prepared_ > 0);
-    --prepared_;
-    return events_.on_stopped(ended, std::move(leftovers));
-  }
+  if (ended.only_prepared) return events_.on_stopped(ended, std::move(leftovers));
   // While the spec lives the row stays as `released`: it says which generation ended here.
   const bool moves = ended.state == LocalState::stopping && ended.stop_reason == StopReason::move;
   registry_sync_.set_row({ended.uid, live ? ended.epoch : 0, live ? ended.restarts : 0, Role::none,
@@ -271,7 +270,7 @@ void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers)
 void Supervisor::on(const event::WorkerUp& up) {
   auto* known = running_as(up.serial);
   if (known == nullptr) return;
-  unused_states_.erase(known->uid);
+  if (!only_keeps_state(*known)) next_states_.erase(known->uid);
   if (known->state != LocalState::starting) return;
   auto& child = *known;
   child.state = LocalState::running;
@@ -295,7 +294,7 @@ void Supervisor::tell_role(const LocalChild& child, Role role) {
 
 void Supervisor::promote(LocalChild& child, std::uint64_t epoch) {
   if (child.state != LocalState::running) return;
-  end_succession(child.uid);
+  child.is_successor = false;
   child.epoch = epoch;
   child.role = Role::active;
   child.reason = RunReason::promotion;
@@ -387,7 +386,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     return restart_now(child);
   }
   if (!down.is_bystander) ++ctx_.stats.worker_crashes;
-  if (down.state_refused) unused_states_.erase(child.uid);
+  if (mutated(Mutation::drops_unused_state)) next_states_.erase(child.uid);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
@@ -402,7 +401,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
   if (!down.in_retry && !down.is_uncounted &&
       (count_crash(child, !limit && never_ran) > limit.value_or(kDefaultMaxRestarts) ||
        retries_.is_failing(child.uid))) {
-    child.is_tried_elsewhere = is_retried || (child.durable() && never_ran);
+    child.is_tried_elsewhere = is_retried || (never_ran && (child.durable() || has_unused_state(child)));
     is_retried ? retries_.on_failed(child.uid) : retries_.forget(child.uid);
     return fail(child,
                 is_retried ? "failed, and is tried again after a backoff" : "failed, crashed too often",
@@ -418,12 +417,35 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
 /// At once when it is the first time in its window, else after a pause that grows.
 void Supervisor::restart_in_place(LocalChild& child) {
   const auto ends = child.crashes ? child.crashes->times.size() : 0;
-  if (ends <= 1) return restart_now(child);
-  PH_CHECK(child.crashes && child.crashes->restart_at == kNever);
+  if (awaits_move(child)) return back_off(child, kAwaitsMove);
+  ends <= 1 ? restart_now(child) : back_off(child, backoff_after(ends, ctx_.config));
+}
+
+/// Only a child without a worker can give its unused state away.
+bool Supervisor::awaits_move(const LocalChild& child) const {
+  const auto* known = next_states_.contains(child.uid) ? registry_.find(child.uid) : nullptr;
+  return known != nullptr && !known->owners().empty() && !known->has_owner(ctx_.self());
+}
+
+void Supervisor::retry(LocalChild& child) {
+  PH_CHECK(child.state == LocalState::failed);
+  if (const auto& value = *registry_.find(child.uid)->value; value.failed)
+    registry_sync_.set_value(child.uid, value.without_failure(ctx_.self()));
+  ++child.restarts;
+  awaits_move(child) ? back_off(child, kAwaitsMove) : restart_now(child);
+}
+
+void Supervisor::back_off(LocalChild& child, Duration pause) {
+  if (!child.crashes) child.crashes = std::make_unique<LocalChild::Crashes>();
+  PH_CHECK(child.crashes->restart_at == kNever);
   child.state = LocalState::backoff;
-  child.crashes->restart_at = ctx_.now + backoff_after(ends, ctx_.config);
+  child.crashes->restart_at = ctx_.now + pause;
   backoff_[{child.crashes->restart_at, child.uid}] = &child;
   write_row(child, InstanceState::restarting);
+}
+
+void Supervisor::end_backoff(LocalChild& child) {
+  if (child.crashes) backoff_.erase({std::exchange(child.crashes->restart_at, kNever), child.uid});
 }
 
 void Supervisor::on(event::Undelivered& back) {
@@ -454,7 +476,7 @@ void Supervisor::on(event::WorkerDown& down) {
   auto* known = running_as(down.serial);
   if (known == nullptr) return;
   add_what_came_back(down);
-  if (retired_.contains(known->uid)) return on_retired_down(*known, down);
+  if (known->retirement != Retirement::none) return on_retired_down(*known, down);
   if (!known->is_entity()) return on_child_down(*known, down);
   ended_activations_.use(known->uid, ctx_.now) = known->spec->spec.id;
   events_.on_activation_down(*known, down);
@@ -491,6 +513,7 @@ void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
         write_row(child, InstanceState::failed);
         events_.on_start_failed(child, down.why);
       } else {
+        child.state = LocalState::failed;
         on_crash(child, down);
       }
       break;
@@ -533,7 +556,7 @@ void Supervisor::tick() {
     auto* child = backoff_.begin()->second;
     PH_CHECK(child->state == LocalState::backoff &&
              child->crashes->restart_at == backoff_.begin()->first.first);
-    backoff_.erase(backoff_.begin());
+    end_backoff(*child);
     relaunch(*child);
   }
   while (const auto uid = retries_.take_due()) try_again(*uid);

@@ -29,6 +29,9 @@ enum class LocalState : std::uint8_t {
   failed
 };
 
+/// Of a frozen or prepared child that has only its state: whether its worker has yet to end.
+enum class Retirement : std::uint8_t { none, begun, done };
+
 struct LocalChild {
   /// Within the window, and when the next restart is due.
   struct Crashes {
@@ -55,6 +58,8 @@ struct LocalChild {
   bool may_defer_moves = false;     ///< its worker is asked before a planned move
   bool consented = false;           ///< to the move that begins; the worker is asked again when it freezes
   bool hosted = false;              ///< its present worker is
+  bool is_successor = false;        ///< it is passive, and is to follow the active instance
+  Retirement retirement = Retirement::none;
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not
@@ -68,6 +73,17 @@ struct LocalChild {
   bool saves() const {
     return durable() && !follows() && (state == LocalState::starting || state == LocalState::running);
   }
+};
+
+/// The state that has come with a child, and who gets it.
+struct NextState {
+  enum class Reader : std::uint8_t {
+    worker,
+    keeper,  ///< its class cannot read it, so a stand-in keeps it
+    nobody,  ///< its constructor has failed, so a worker is built only when the child is to run
+  };
+  std::shared_ptr<const Bytes> bytes{};  ///< null: it starts from its args
+  Reader reader = Reader::worker;
 };
 
 /// What a worker does about new messages and its open handlers while it waits to be frozen.
@@ -169,22 +185,30 @@ class Supervisor {
   }
   /// The worker of a frozen child ends, and the child stays frozen. If it is thawed, a new worker gets
   /// `state`.
-  void retire(const LocalChild& child, std::shared_ptr<const Bytes> state);
+  void retire(const Uid& uid, std::shared_ptr<const Bytes> state);
   bool is_exiting() const { return exits_at_ != kNever; }
   /// If this node exits: the last moment at which a child can still be handed over.
   Time last_handover() const;
   void cancel_freeze(const LocalChild& child) { ctx_.emit(effect::CancelFreeze{child.serial}); }
   /// A frozen one goes on, under a higher epoch if one is given.
   void thaw(LocalChild& child, std::uint64_t epoch);
-  /// Starts a worker that waits for activate(); it has no row. `keep_state`: one that only keeps it.
-  void prepare(const Child& child, std::uint64_t epoch, Role role, std::shared_ptr<const Bytes> state,
-               bool keep_state);
+  /// Starts a worker that waits for activate(); it has no row.
+  void prepare(const Child& child, std::uint64_t epoch, Role role, NextState state);
   void activate(LocalChild& child);
   /// Of a passive one that runs, and is to follow the active one: its worker starts again with that one's
-  /// state, if there is one, and waits to be promoted. `keep_state`: as in prepare().
-  void succeed(LocalChild& child, std::shared_ptr<const Bytes> state, bool keep_state);
+  /// state, if there is one, and waits to be promoted.
+  void succeed(LocalChild& child, NextState state);
   /// It stays passive.
-  void end_succession(const Uid& uid) { successors_.erase(uid); }
+  void end_succession(const Uid& uid);
+  /// The child has come with a state, and each worker has failed to start with it so far.
+  bool has_unused_state(const LocalChild& child) const;
+  /// Its worker is a stand-in that only keeps a state.
+  bool only_keeps_state(const LocalChild& child) const;
+  /// Of a failed child with an unused state: it is tried again here, or waits until its new owner asks for
+  /// it.
+  void retry(LocalChild& child);
+  /// Of a child with an unused state that waits for its restart: it is frozen and retired. Returns the state.
+  std::shared_ptr<const Bytes> freeze_unused(const Uid& uid);
   /// Of a frozen active one that another one has followed: it goes on as a passive one.
   void step_back(LocalChild& child);
   /// How long its worker's on_stop may take.
@@ -231,9 +255,9 @@ class Supervisor {
                      effect::Teardown teardown = effect::Teardown::full);
   void move_to_host(LocalChild& child);
   void renew(LocalChild& child, event::WorkerDown& down);
-  bool refuses_state(const LocalChild& child, const event::WorkerDown& down);
-  void launch(LocalChild& child, StartReason reason, std::shared_ptr<const Bytes> state = {},
-              bool keep_state = false);
+  bool refuses_state(LocalChild& child, const event::WorkerDown& down);
+  void set_next_state(const Uid& uid, NextState state);
+  void launch(LocalChild& child, StartReason reason);
   void relaunch(LocalChild& child);
   void write_row(const LocalChild& child, InstanceState state);
   bool lives(const Uid& uid) const;
@@ -249,6 +273,9 @@ class Supervisor {
   std::size_t count_crash(LocalChild& child, bool keeps_earlier);
   void restart_now(LocalChild& child);
   void restart_in_place(LocalChild& child);
+  bool awaits_move(const LocalChild& child) const;
+  void back_off(LocalChild& child, Duration pause);
+  void end_backoff(LocalChild& child);
 
   Context& ctx_;
   Registry& registry_;
@@ -268,20 +295,10 @@ class Supervisor {
   /// The ids of activations that have ended: a message may still come back from one.
   RecentMap<Uid, std::string> ended_activations_{std::chrono::seconds(10)};
   std::uint64_t last_serial_ = 0;
-  std::size_t prepared_ = 0;
-  std::map<Uid, event::Brought> brought_{};
-  std::map<Uid, std::shared_ptr<const Bytes>> unused_states_{};  ///< until on_start has returned
-  /// What a successor starts with.
-  struct Inheritance {
-    std::shared_ptr<const Bytes> state{};
-    bool keep_state = false;
-  };
-  std::map<Uid, Inheritance> successors_{};
-  struct Retired {
-    std::shared_ptr<const Bytes> state{};
-    bool is_down = false;
-  };
-  std::map<Uid, Retired> retired_{};
+  std::map<Uid, event::Brought> brought_{};  ///< of children that have yet to start here
+  /// What the next worker of a child starts with. It stays until on_start has returned, or while a keeper
+  /// runs.
+  std::map<Uid, NextState> next_states_{};
   FailureRetries retries_{ctx_};
   std::map<std::string, effect::Teardown> isolated_{};  ///< by type
 };

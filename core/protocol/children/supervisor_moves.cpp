@@ -164,16 +164,38 @@ void Supervisor::on(event::WorkerFrozen& frozen) {
   if (!leftovers.empty()) events_.on_undelivered(std::move(leftovers), id);
 }
 
-void Supervisor::retire(const LocalChild& child, std::shared_ptr<const Bytes> state) {
-  PH_CHECK(child.state == LocalState::frozen && !retired_.contains(child.uid));
-  retired_[child.uid] = {std::move(state)};
+void Supervisor::retire(const Uid& uid, std::shared_ptr<const Bytes> state) {
+  auto& child = *find(uid);
+  PH_CHECK(child.state == LocalState::frozen && child.retirement == Retirement::none);
+  child.retirement = Retirement::begun;
+  if (state != nullptr) next_states_[uid].bytes = std::move(state);
   ctx_.emit(effect::StopWorker{child.serial, StopReason::move});
+}
+
+bool Supervisor::has_unused_state(const LocalChild& child) const {
+  const bool waits = child.state == LocalState::backoff || child.state == LocalState::failed;
+  return waits && next_states_.contains(child.uid);
+}
+
+bool Supervisor::only_keeps_state(const LocalChild& child) const {
+  const auto next = next_states_.find(child.uid);
+  return next != next_states_.end() && next->second.reader == NextState::Reader::keeper;
+}
+
+std::shared_ptr<const Bytes> Supervisor::freeze_unused(const Uid& uid) {
+  auto& child = *find(uid);
+  PH_CHECK(child.state == LocalState::backoff);
+  end_backoff(child);
+  child.state = LocalState::frozen;
+  child.retirement = Retirement::done;
+  write_row(child, InstanceState::moving);
+  return next_states_.at(uid).bytes;
 }
 
 /// However the worker has ended, its state is saved. A child that was thawed meanwhile starts again.
 void Supervisor::on_retired_down(LocalChild& child, event::WorkerDown& down) {
   const auto id = child.spec->spec.id;
-  retired_.at(child.uid).is_down = true;
+  child.retirement = Retirement::done;
   if (std::exchange(child.renewed, false))
     revive(child);
   else
@@ -184,7 +206,8 @@ void Supervisor::on_retired_down(LocalChild& child, event::WorkerDown& down) {
 void Supervisor::revive(LocalChild& child) {
   end_demotion(child);
   ++child.restarts;
-  launch(child, StartReason::move, std::move(retired_.extract(child.uid).mapped().state));
+  child.retirement = Retirement::none;
+  launch(child, StartReason::move);
   child.reason = RunReason::restart;  // it has not arrived from another node
   write_row(child, InstanceState::restarting);
 }
@@ -192,8 +215,8 @@ void Supervisor::revive(LocalChild& child) {
 void Supervisor::thaw(LocalChild& child, std::uint64_t epoch) {
   if (child.state != LocalState::frozen) return;
   if (epoch != 0) child.epoch = epoch;
-  if (const auto retired = retired_.find(child.uid); retired != retired_.end()) {
-    if (retired->second.is_down) return revive(child);
+  if (child.retirement == Retirement::done) return revive(child);
+  if (child.retirement == Retirement::begun) {
     child.state = LocalState::stopping;
     child.stop_reason = StopReason::move;
     child.renewed = true;
@@ -207,39 +230,46 @@ void Supervisor::thaw(LocalChild& child, std::uint64_t epoch) {
   if (auto* still = find(uid)) move_to_host(*still);
 }
 
-void Supervisor::prepare(const Child& child, std::uint64_t epoch, Role role,
-                         std::shared_ptr<const Bytes> state, bool keep_state) {
+void Supervisor::prepare(const Child& child, std::uint64_t epoch, Role role, NextState state) {
   if (by_uid_.contains(child.uid)) return;
   auto& local = add(child, epoch, role);
   local.only_prepared = true;
-  ++prepared_;
-  launch(local, StartReason::move, std::move(state), keep_state);
+  const bool builds_now = state.reader != NextState::Reader::nobody;
+  set_next_state(local.uid, std::move(state));
+  if (builds_now) return launch(local, StartReason::move);
+  local.state = LocalState::prepared;
+  local.retirement = Retirement::done;
+  events_.on_prepared(local);
 }
 
 bool Supervisor::is_prepared(const Uid& uid) const {
-  if (successors_.contains(uid)) return true;
-  if (prepared_ == 0) return false;
   const auto number = by_uid_.find(uid);
-  return number != kNoNumber && children_[number].only_prepared;
+  return number != kNoNumber && (children_[number].only_prepared || children_[number].is_successor);
 }
 
-void Supervisor::succeed(LocalChild& child, std::shared_ptr<const Bytes> state, bool keep_state) {
-  const bool renews = state != nullptr;
-  successors_[child.uid] = {std::move(state), keep_state};
-  if (renews) stop_to_renew(child, StopReason::move);
+void Supervisor::succeed(LocalChild& child, NextState state) {
+  child.is_successor = true;
+  if (state.bytes == nullptr) return;
+  set_next_state(child.uid, std::move(state));
+  stop_to_renew(child, StopReason::move);
+}
+
+void Supervisor::end_succession(const Uid& uid) {
+  if (auto* child = find(uid)) child->is_successor = false;
 }
 
 /// A successor whose worker ends is none any more. True: it did not start with the state, and goes on without
 /// it; that is no crash of its own.
-bool Supervisor::refuses_state(const LocalChild& child, const event::WorkerDown& down) {
-  if (successors_.erase(child.uid) == 0) return false;
+bool Supervisor::refuses_state(LocalChild& child, const event::WorkerDown& down) {
+  if (!std::exchange(child.is_successor, false)) return false;
+  next_states_.erase(child.uid);
   events_.on_prepare_failed(child, down.why, down.state_refused);
   return child.state == LocalState::starting && down.exit == WorkerExit::start_failed;
 }
 
 void Supervisor::step_back(LocalChild& child) {
   child.role = Role::passive;
-  if (!retired_.contains(child.uid)) tell_role(child, Role::passive);  // its first turn
+  if (child.retirement == Retirement::none) tell_role(child, Role::passive);  // its first turn
   thaw(child, 0);
 }
 
@@ -251,7 +281,10 @@ void Supervisor::on(const event::WorkerPrepared& prepared) {
 void Supervisor::activate(LocalChild& child) {
   if (child.state != LocalState::prepared) return;
   child.only_prepared = false;
-  --prepared_;
+  if (std::exchange(child.retirement, Retirement::none) == Retirement::done) {
+    launch(child, StartReason::move);
+    return write_row(child, InstanceState::starting);
+  }
   child.state = LocalState::starting;
   write_row(child, InstanceState::starting);
   ctx_.emit(effect::ResumeWorker{child.serial, child.generation(ctx_.self())});

@@ -103,22 +103,32 @@ Handover::Giving Handover::give(const LocalChild& local, NodeId to, bool goes_on
       pause->second = std::min(pause->second, ctx_.now + kPause + Duration(kPauseSpread));
     return Giving::not_now;
   }
-  if (local.state != LocalState::running || local.demoting || supervisor_.is_prepared(local.uid))
-    return Giving::not_now;
+  if (!can_give(local) || supervisor_.is_prepared(local.uid)) return Giving::not_now;
   begin(local, to).retires = !plan_.hot && !goes_on;
   return Giving::begun;
 }
 
+bool Handover::can_give(const LocalChild& local) const {
+  if (local.state == LocalState::backoff) return supervisor_.has_unused_state(local);
+  return local.state == LocalState::running && !local.demoting;
+}
+
 Handover::Outgoing& Handover::begin(const LocalChild& local, NodeId to) {
-  PH_CHECK(local.state == LocalState::running && !local.demoting);
+  PH_CHECK(can_give(local));
   auto& fresh = outgoing_[local.uid] = {};
   fresh.to = to;
   fresh.serial = local.serial;
   fresh.attempt = ++last_attempt_;
   fresh.since = ctx_.now;
+  begin_looking();
+  if (local.state == LocalState::backoff) {
+    fresh.has_state = true;
+    fresh.state = supervisor_.freeze_unused(local.uid);
+    offer_state(local, fresh);
+    return fresh;
+  }
   fresh.due = ctx_.now + plan_.data_wait / 2;
   supervisor_.freeze(local, plan_.hand_over_state, Urgency::serves);
-  begin_looking();
   return fresh;
 }
 
@@ -129,7 +139,7 @@ bool Handover::merge_into(const LocalChild& local, NodeId winner) {
   if (out == nullptr) {
     const auto* child = registry_.find(local.uid);
     const bool has_state = plan_.hand_over_state && child != nullptr && carries(*child);
-    if (!has_state || local.state != LocalState::running || local.demoting) return false;
+    if (!has_state || !can_give(local)) return false;
     out = &begin(local, winner);
   }
   if (out->merged || !plan_.hand_over_state || out->phase == Phase::committed) return false;
@@ -164,7 +174,7 @@ void Handover::on_frozen(const LocalChild& local, event::WorkerFrozen& frozen) {
   if (!out->retires || out->merging) return offer_state(local, *out);
   out->phase = Phase::retiring;
   out->due = kNever;  // shutdown_timeout limits the worker's end
-  supervisor_.retire(local, out->has_state ? out->state : nullptr);
+  supervisor_.retire(local.uid, out->has_state ? out->state : nullptr);
 }
 
 void Handover::on_retired(const LocalChild& local) {
@@ -211,7 +221,7 @@ void Handover::refuse(const LocalChild& local, const std::string& why, bool is_o
   const auto uid = local.uid;
   const auto& id = local.spec->spec.id;
   if (!plan_.cold_if_refused && !(is_own_failure && !plan_.hot && supervisor_.is_exiting())) {
-    stuck_[uid] = {local.serial, false, why};
+    stuck_[uid] = {local.serial, why};
     ctx_.note(LogPart::moves, LogLevel::warn,
               "stays on this node for now: its state cannot be handed over (" + why + ")", id);
     return undo(uid, why);
@@ -444,9 +454,10 @@ void Handover::on_member_gone(NodeId node) {
 std::string Handover::why_stuck(const LocalChild& local, bool belongs_here) const {
   const auto found = stuck_.find(local.uid);
   if (found == stuck_.end()) return {};
-  const auto& [serial, waits, why] = found->second;
-  if (serial != local.serial && (waits || plan_.hot)) return {};  // a failed cold move replaces the worker
-  if (waits) return "its state cannot be read here, and is kept for a node that can (" + why + ")";
+  const auto& [serial, why] = found->second;
+  if (supervisor_.only_keeps_state(local))
+    return "its state cannot be read here, and is kept for a node that can (" + why + ")";
+  if (serial != local.serial && plan_.hot) return {};  // a failed cold move replaces the worker
   return belongs_here ? "" : "it stays on this node: its state cannot be handed over (" + why + ")";
 }
 
@@ -530,7 +541,8 @@ void Handover::on_overdue(const Uid& uid, Outgoing& out) {
 /// that exits makes no second attempt, so it waits as long as it can for a handler that cannot be
 /// interrupted.
 void Handover::hurry_freeze(const LocalChild& local, Outgoing& out) {
-  if (out.urgency == Urgency::forced && supervisor_.is_exiting() && ctx_.now < supervisor_.last_handover()) {
+  if (out.urgency == Urgency::forced && supervisor_.is_exiting() && ctx_.now < supervisor_.last_handover() &&
+      !mutated(Mutation::leave_skips_handler)) {
     out.due = supervisor_.last_handover();
     return;
   }

@@ -15,7 +15,8 @@
 // child is still its own to take. Each step is repeated until the next one follows, and harmless if repeated.
 //
 // In a cold move the frozen worker stops before its state is sent, so two workers never overlap. If the child
-// goes on at its source after all, a new worker gets that state.
+// goes on at its source after all, a new worker gets that state. A child whose workers have all failed to
+// start with the state that it came with moves on with that state, as if its worker had just stopped.
 //
 // The same way an active instance gives its state and its role to a passive one: that one's worker starts
 // again with the state, the word to run makes it active, and the source goes on as a passive one.
@@ -166,7 +167,8 @@ class Handover {
     Phase phase = Phase::arriving;
     bool has_state = false;
     std::shared_ptr<Bytes> state{};  ///< until the worker has it
-    std::string unread{};            ///< why its class cannot read it; the worker only keeps it
+    NextState::Reader reader = NextState::Reader::worker;
+    std::string why{};  ///< no worker reads it
     std::uint64_t epoch = 0;
     Time due = kNever;  ///< the next repetition
     Time since{};
@@ -175,6 +177,7 @@ class Handover {
   void list_one(const Uid& uid, NodeId from, NodeId to, Phase phase, Time since,
                 std::vector<MoveInfo>& out) const;
   Outgoing& begin(const LocalChild& local, NodeId to);
+  bool can_give(const LocalChild& local) const;
   void on_merge(NodeId from, HandoverState& m);
   Outgoing* outgoing(const Uid& uid);
   Incoming* incoming(const Uid& uid);
@@ -218,10 +221,9 @@ class Handover {
   std::map<Uid, std::set<Generation>> merged_{};         ///< of instances that lost against ours
   std::map<Uid, Time> not_before_{};        ///< moves that came to nothing are not tried again at once
   std::map<Uid, unsigned> failed_moves_{};  ///< cold ones, in a row; each may cost the child a restart
-  /// Of one life of a child whose state could not be read where it was to go.
+  /// Of one worker of a child whose state could not be read here, or where it was to go.
   struct Stuck {
     std::uint64_t serial = 0;
-    bool waits = false;  ///< it has come, and only keeps its state
     std::string why{};
   };
   std::map<Uid, Stuck> stuck_{};

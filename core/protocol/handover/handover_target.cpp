@@ -123,16 +123,16 @@ bool Handover::prepare(const Child& child, std::uint64_t epoch, Role role) {
   in->phase = Phase::preparing;
   in->epoch = epoch;
   const bool with_state = in->has_state && !mutated(Mutation::activates_without_state);
-  auto state = with_state ? std::shared_ptr<const Bytes>(in->state) : nullptr;
+  NextState state{with_state ? in->state : nullptr, in->reader};
   auto* local = supervisor_.find(child.uid);
   if (local == nullptr) {
     events_.on_preparing(child.uid, in->from);
-    supervisor_.prepare(child, epoch, role, std::move(state), !in->unread.empty());
+    supervisor_.prepare(child, epoch, role, std::move(state));
     return true;
   }
   PH_CHECK(local->role == Role::passive && local->state == LocalState::running);  // its state is replaced
-  const bool ready = state == nullptr;
-  supervisor_.succeed(*local, std::move(state), !in->unread.empty());
+  const bool ready = !with_state;
+  supervisor_.succeed(*local, std::move(state));
   if (ready) on_prepared(*local);
   return true;
 }
@@ -162,9 +162,11 @@ bool Handover::must_leave(NodeId source) const {
 
 void Handover::on_prepare_failed(const LocalChild& local, const std::string& why, bool state_refused) {
   auto* in = incoming(local.uid);
-  if (state_refused && in != nullptr && in->phase == Phase::preparing && must_leave(in->from)) {
+  if ((state_refused || local.only_prepared) && in != nullptr && in->phase == Phase::preparing &&
+      must_leave(in->from)) {
     in->phase = Phase::here;  // and is prepared once more
-    in->unread = why;
+    in->reader = state_refused ? NextState::Reader::keeper : NextState::Reader::nobody;
+    in->why = why;
     return begin_looking();
   }
   ctx_.note(LogPart::moves, LogLevel::warn, "cannot load its state on this node (" + why + ")",
@@ -244,8 +246,8 @@ void Handover::activate(LocalChild& local) {
   const auto loser = in->source;
   const auto epoch = in->epoch;
   const auto from = loser.node;
-  if (const auto& why = in->unread; !why.empty()) {
-    stuck_[local.uid] = {local.serial, true, why};
+  if (const auto& why = in->why; in->reader == NextState::Reader::keeper) {
+    stuck_[local.uid] = {local.serial, why};
     ctx_.note(LogPart::moves, LogLevel::warn,
               "waits: its state, from " + from.str() + ", cannot be read here (" + why +
                   "). The state is kept for a node that can read it; a manual restart discards it and starts "

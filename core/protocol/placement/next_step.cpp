@@ -30,11 +30,12 @@ Step next_step(const RunningFacts& f) {
   const bool failed = f.here == LocalState::failed;
   if (f.winner) return {Act::merge, f.winner, StopReason::conflict, "runs it with a higher generation"};
   if (f.outlived) return stop(StopReason::conflict, "stopped, it has run elsewhere since");
+  const bool belongs_elsewhere = f.has_owners && !f.owned;
+  if (failed && f.has_unused_state && (!f.marked_failed || belongs_elsewhere)) return {Act::retry};
   if (f.marked_failed != failed) return settle_failure(f);
   // There is nothing to hand over: its owner shows it as failed from now on.
-  if (failed && f.has_owners && !f.owned) return stop(StopReason::move);
-  if (f.lacks_host && f.has_owners && !f.owned)
-    return stop(StopReason::move, "stopped, its host does not start");
+  if (failed && belongs_elsewhere) return stop(StopReason::move);
+  if (f.lacks_host && belongs_elsewhere) return stop(StopReason::move, "stopped, its host does not start");
   if (f.replica && f.has_owners) return next_step(*f.replica);
   // While somebody may run it, the new owner asks for it.
   if (f.has_owners || !f.leaving) return {};

@@ -29,6 +29,7 @@ enum class Act : std::uint8_t {
   demote,           ///< it is to be passive
   keep,             ///< as it is; a state that is on its way is not wanted
   tell_failure,     ///< to all: who asked for the start cannot
+  retry,            ///< it has failed here, and goes on with the state that it came with
   show_failed,      ///< by a row without a worker
   release_unheard,  ///< it was to start here first, and did not
   release_row,      ///< its new owner shows it as failed
@@ -81,6 +82,7 @@ struct RunningFacts {
   bool newcomer_expected = false;                  ///< that may own it in a moment
   std::optional<ReplicaFacts> replica{};           ///< it is one of several instances
   bool lacks_host = false;                         ///< it waits for a host that does not start
+  bool has_unused_state = false;                   ///< no worker has started with the state that it came with
 };
 Step next_step(const RunningFacts& f);
 

@@ -27,6 +27,7 @@ RunningFacts PlacementFacts::running(const Child& child, const LocalChild& local
                                             : RunningFacts::gone;
   }
   f.lacks_host = lacks_host(local) && !moves_held();
+  f.has_unused_state = supervisor_.has_unused_state(local) && hands_over(child);
   f.leaving = exits();
   f.newcomer_expected = f.leaving && !f.has_owners && membership_.newcomer_expected();
   if (roles_.replicated(child) && f.has_owners) f.replica = replica(child, local);

@@ -11,7 +11,7 @@ namespace {
 
 bool needs_worker(Act act) {
   return act == Act::activate || act == Act::merge || act == Act::step_back || act == Act::demote ||
-         act == Act::tell_failure;
+         act == Act::tell_failure || act == Act::retry;
 }
 
 }  // namespace
@@ -160,6 +160,8 @@ void Placement::carry_out(const Step& step, Child& child) {
       return handover_.decline(child.uid);
     case Act::tell_failure:
       return events_.on_failure_unheard(*local);
+    case Act::retry:
+      return supervisor_.retry(*local);
     case Act::show_failed:
       if (const auto there = child.value->failed_at;
           there && child.has_owner(ctx_.self()) && !child.has_owner(there))
@@ -287,7 +289,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
     // One that starts may have come with a state a moment ago: it is asked for again when it runs.
     const bool hot = facts_.hands_over(*child) &&
                      (local->state == LocalState::running || local->state == LocalState::frozen ||
-                      local->state == LocalState::starting);
+                      local->state == LocalState::starting || supervisor_.has_unused_state(*local));
     const bool goes_on = hot && roles_.goes_on_as_passive(*child, *local, from);  // only its role moves
     if (hot && (handover_.give(*local, from, goes_on) != Handover::Giving::begun || goes_on)) continue;
     if (hot) news_.leaving(item.uid, from);

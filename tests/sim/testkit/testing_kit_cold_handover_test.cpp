@@ -23,6 +23,9 @@ struct Bracket { using ph_answer = void; int seconds = 0; PROCESSHUB_FIELDS(seco
 // clang-format on
 
 struct Notebook : ph::Worker {
+  Notebook() {
+    if (is_port_taken) throw std::runtime_error("the port is taken");
+  }
   static void handlers(ph::Handlers<Notebook>& h) {
     h.on<&Notebook::append>().on<&Notebook::hang>().on<&Notebook::bracket>(ph::exclusive);
   }
@@ -43,6 +46,7 @@ struct Notebook : ph::Worker {
   static inline int running = 0;
   static inline int most = 0;
   static inline bool is_disk_missing = false;
+  static inline bool is_port_taken = false;
 };
 
 /// A version that cannot read the state of a Notebook.
@@ -58,7 +62,7 @@ struct Desk : ph::testing::Cluster {
                  .types = ph::WorkerTypes{}.add<Notebook>("notebook"),
                  .config = ph::HubConfig::from_text(config).value()}) {
     Notebook::running = Notebook::most = 0;
-    Notebook::is_disk_missing = false;
+    Notebook::is_disk_missing = Notebook::is_port_taken = false;
     add_node("a");
     REQUIRE(settle());
     REQUIRE(start("a", {{.id = "n", .type = "notebook"}}));
@@ -158,6 +162,72 @@ TEST_CASE("cold handover: the state outlasts an on_start that fails for a while 
     CHECK(desk.runs_on("n") == std::vector<std::string>{"b"});
     CHECK(desk.size("b") == 5);
   }
+}
+
+TEST_CASE("cold handover: a state moves on although no worker has started with it") {
+  enum class Then { leave, join, ensure, restart };
+  for (const auto* config : {"", "migration = hot_swap", "max_restarts = 3"}) {
+    for (const auto outage : {0s, 1s, 60s}) {
+      for (const auto then : {Then::leave, Then::join, Then::ensure, Then::restart}) {
+        CAPTURE(std::string(config));
+        CAPTURE(outage.count());
+        CAPTURE(then);
+        Desk desk(config);
+        Notebook::is_disk_missing = true;
+        desk.add_node("b", [](ph::HubConfig& own) { own.weight = 1'000; });
+        REQUIRE(desk.run_until([] { return Notebook::running == 0; }, 20s));
+        desk.run_for(outage + 50ms);
+        Notebook::is_disk_missing = false;
+        const auto before = desk.now();
+        if (then == Then::leave) REQUIRE(desk.leave("b"));
+        if (then == Then::join) desk.add_node("c", [](ph::HubConfig& own) { own.weight = 1'000'000; });
+        if (then == Then::ensure)
+          REQUIRE(desk.start("a", {{.id = "n", .type = "notebook"}}, {.ensure = true}));
+        if (then == Then::restart && outage > 0s) REQUIRE(desk.restart_child("a", "n"));
+        REQUIRE(desk.run_until([] { return Notebook::running == 1; }, 1min));
+        CHECK(desk.now() - before < 5s);
+        REQUIRE(desk.settle());
+        CHECK(desk.size("a") == 5);
+      }
+    }
+  }
+}
+
+TEST_CASE("cold handover: a state outlasts a rolling restart during which no worker can start") {
+  for (auto* obstacle : {&Notebook::is_disk_missing, &Notebook::is_port_taken}) {
+    for (const auto* config : {"", "migration = hot_swap"}) {
+      CAPTURE(obstacle == &Notebook::is_port_taken);
+      CAPTURE(std::string(config));
+      Desk desk(config);
+      desk.add_node("b");
+      REQUIRE(desk.settle());
+      *obstacle = true;
+      for (const auto* node : {"a", "b", "a"}) {
+        REQUIRE(desk.leave(node));
+        desk.restart(node);
+        desk.run_for(15s);
+      }
+      *obstacle = false;
+      REQUIRE(desk.run_until([] { return Notebook::running == 1; }, 1min));
+      REQUIRE(desk.settle());
+      CHECK(desk.size("a") == 5);
+    }
+  }
+}
+
+TEST_CASE("cold handover: a state that no node can read outlasts a move that is called off") {
+  const auto numbers = ph::WorkerTypes{}.add<Numbers>("notebook");
+  Desk desk;
+  desk.add_heavy_node(numbers);
+  REQUIRE(desk.leave("a"));
+  desk.add_node(
+      "c", [](ph::HubConfig& config) { config.weight = 1'000'000; }, numbers);
+  desk.run_for(20s);
+  REQUIRE(desk.owner_of("n") == "c");
+  desk.crash("c");
+  desk.restart("c", ph::WorkerTypes{}.add<Notebook>("notebook"));
+  desk.run_for(2min);
+  CHECK(desk.size("c") == 5);
 }
 
 TEST_CASE("cold handover: a state that is too large stays, until its node leaves") {

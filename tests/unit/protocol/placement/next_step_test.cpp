@@ -48,6 +48,7 @@ std::string text_of(const Step& step) {
                                                     {Act::demote, "demote"},
                                                     {Act::keep, "keep"},
                                                     {Act::tell_failure, "tell failure"},
+                                                    {Act::retry, "retry"},
                                                     {Act::show_failed, "show failed"},
                                                     {Act::release_unheard, "release unheard"},
                                                     {Act::release_row, "release row"},
@@ -105,6 +106,9 @@ TEST_CASE("next step: a child that runs here") {
     marked_failed starting                      -> nothing
     marked_failed failed                        -> nothing
     marked_failed failed not_owned              -> stop (move)
+    marked_failed failed not_owned unused_state -> retry
+    failed unused_state                         -> retry
+    marked_failed failed unused_state           -> nothing
     failed                                      -> stop (crash)
     failed unstarted                            -> wait
     failed unstarted asked_here                 -> nothing
@@ -134,6 +138,7 @@ TEST_CASE("next step: a child that runs here") {
                        {"starter_gone", [](auto& f) { f.starter = RunningFacts::gone; }},
                        {"leaving", [](auto& f) { f.leaving = true; }},
                        {"lacks_host", [](auto& f) { f.lacks_host = true; }},
+                       {"unused_state", [](auto& f) { f.has_unused_state = true; }},
                        {"newcomer", [](auto& f) { f.newcomer_expected = true; }},
                        {"replica_to_demote", [](auto& f) { f.replica = ReplicaFacts{.outdated = true}; }}});
 }
