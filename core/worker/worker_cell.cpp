@@ -3,6 +3,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/base/mutation.hpp"
 #include "core/worker/cell_link.hpp"
 
 namespace processhub::runtime {
@@ -91,7 +92,8 @@ bool WorkerCell::free_to_freeze() {
                                                                               : turn().owes_answers();
   };
   // Nobody may see the state in the middle of an exclusive handler, and that includes the next worker.
-  const bool is_forced = is_asked_to_freeze() && freeze.is_forced && !activity_->is_exclusive();
+  const bool is_forced = is_asked_to_freeze() && freeze.is_forced &&
+                         (!activity_->is_exclusive() || mutated(Mutation::moves_amid_exclusive));
   // A passive replica's requests are dropped, so no answer comes.
   const bool free = is_forced || ((follows() || !expects_answers()) && changes_waiting.load() == 0 &&
                                   !activity_->is_exclusive() && !owes_answers());

@@ -3,7 +3,9 @@
 import collections
 import dataclasses
 import enum
+import functools
 import itertools
+import operator
 import os
 import tempfile
 import typing
@@ -170,6 +172,19 @@ ROOTS = st.one_of(KINDS, UNIONS, st.builds(with_codec, KINDS, DECLARATIONS),
                   st.builds(declaring, st.lists(KINDS, min_size=1, max_size=3), DECLARATIONS))
 FIELD_NAMES = Kind(str, st.sampled_from(['value', 'visits', 'a']))
 BARE_VALUES = KINDS | st.builds(mapping, st.just(dict), st.just(FIELD_NAMES), KINDS)
+# The class of each level of a nested dict. Only the last level can count.
+DICT_LEVELS = st.tuples(st.lists(st.sampled_from([dict, collections.OrderedDict, collections.defaultdict]), max_size=3),
+                        st.sampled_from([dict, collections.Counter, collections.defaultdict])).map(
+                            lambda levels: [*levels[0], levels[1]])
+DICT_KEYS = 'ab'
+
+
+def initial_dict(levels):
+    """As a constructor builds it: a level without a factory has all of its inner dicts from the start."""
+    cls, *inner = levels
+    if cls is collections.defaultdict:
+        return cls((lambda: initial_dict(inner)) if inner else int)
+    return cls({key: initial_dict(inner) for key in DICT_KEYS} if inner else {})
 
 
 class PropertyTest(unittest.TestCase):
@@ -207,6 +222,15 @@ class PropertyTest(unittest.TestCase):
     def test_a_whole_state_is_loaded_unchanged(self, kind: Kind, data: st.DataObject) -> None:
         value = data.draw(kind.values)
         self.assertEqual(typed(Keeper(kind.hint).load(saved(kind.hint, value))), typed(value))
+
+    @SETTINGS
+    @given(DICT_LEVELS, st.data())
+    def test_nested_dicts_keep_the_classes_of_the_constructor(self, levels, data):
+        keeper = Keeper(None, initial_dict(levels))
+        paths = st.lists(st.sampled_from(DICT_KEYS), min_size=len(levels), max_size=len(levels))
+        for (*path, key), count in data.draw(st.lists(st.tuples(paths, st.integers(-2, 2)), max_size=5)):
+            functools.reduce(operator.getitem, path, keeper.state)[key] = count
+        self.assertEqual(typed(Keeper(None, initial_dict(levels)).load(keeper.save())), typed(keeper.state))
 
     @SETTINGS
     @given(BARE_VALUES, st.data())

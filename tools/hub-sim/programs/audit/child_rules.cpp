@@ -196,6 +196,40 @@ void children_stop_first(const Evidence& e, const Object& parent) {
       require(child.stopped < parent.stopped, "children_stop_first", parent, " stops before ", child);
 }
 
+bool has_failed_to_start(const Evidence& e, const Object& object) {
+  return std::ranges::any_of(e.history.runs, [&](const Run& run) {
+    return run.object == &object && run.script->is("on_start") && run.ending == Ending::threw;
+  });
+}
+
+/// cold_swap: "A node that leaves waits until the last second of its `drain_timeout`", and "The state is kept
+/// until an `on_start` has returned with it".
+void state_is_handed_over(const Evidence& e, const Object& before, const Object& object) {
+  const auto is_too_long = [&](const Action& leave) {
+    return leave.node == before.node && before.stopped - leave.issued > 9s;
+  };
+  const bool has_moved = before.stop_reason == StopReason::move ||
+                         (before.stop_reason == StopReason::shutdown && !e.any("leave", is_too_long));
+  const bool is_unused = before.reason == StartReason::move && has_failed_to_start(e, before);
+  if (!has_moved && !is_unused && object.reason != StartReason::activation) return;
+  auto state = before.loaded;
+  for (const auto& segment : e.history.segments)
+    if (!is_unused && segment.run->object == &before && segment.writes && segment.at < before.stopped)
+      state.push_back(segment.number);
+  const auto is_restart = [&](const Action& one) {
+    return one.worker == object.worker && one.issued < object.began && !one.step->has("moved");
+  };
+  require(
+      object.loaded == state || (object.loaded.empty() && !is_unused && e.any("restart throw", is_restart)),
+      "state_is_handed_over", object, " lacks the state of ", before);
+  // "A handler that blocks, or is `exclusive`, is never interrupted".
+  for (const auto& run : e.history.runs)
+    if (run.object == &before && run.is_handler && mark_of(*run.script) == "exclusive" && has_moved &&
+        !object.loaded.empty())
+      require(run.ending != Ending::none, "state_is_handed_over", object, " has a state from the middle of ",
+              run);
+}
+
 /// The table of start reasons; Generations; Passivation; Planned move: a child keeps its state.
 void follows_predecessor(const Evidence& e, const Object& object) {
   require(object.reason != StartReason::takeover, "start_reason", object, " is taken over without a fault");
@@ -214,15 +248,7 @@ void follows_predecessor(const Evidence& e, const Object& object) {
   const bool is_activation = object.reason == StartReason::activation;
   require(is_activation || before->generation < object.generation, "generation_rises", object,
           " has no higher generation than ", *before);
-  const bool keeps_state =
-      is_activation || (object.reason == StartReason::move && before->stop_reason == StopReason::move);
-  if (object.is_durable || !keeps_state) return;
-  auto state = before->loaded;
-  for (const auto& segment : e.history.segments)
-    if (segment.run->object == before && segment.writes && segment.at < before->stopped)
-      state.push_back(segment.number);
-  require(object.loaded == state || (object.loaded.empty() && e.any("restart throw", is_restart)),
-          "state_is_handed_over", object, " lacks the state of ", *before);
+  if (!object.is_durable) state_is_handed_over(e, *before, object);
 }
 
 /// Hub, migrate: the child moves, also if nobody waits for the answer.

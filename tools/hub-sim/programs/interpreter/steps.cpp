@@ -25,6 +25,7 @@ bool Interpreter::fits(const Cursor& cursor, const Step& step) const {
   if (step.is("call call_all") && recorder_.target_of(step) <= worker_) return false;
   if (step.is(kChildVerbs) && recorder_.target_of(step) < worker_) return false;
   if (step.is("ask remind") && !object_->is_durable) return false;
+  if (step.has("moved") && object_->reason != StartReason::move) return false;
   if (step.is("stop") && step.has("erase") && Step{step.text("by")}.is("prefix tag")) return false;
   // There it acts as `throw` does.
   if (step.is("stop_self") && !step.has("erase") && object_->is_durable && recorder_.is_entity(worker_))

@@ -39,6 +39,8 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "migrate restart at_home config.redundancy cluster.worker_turn_max cluster.worker_stop_max",
     "call task sleep successors ensure.ordinary crash",
     "join leave migrate put cluster.old join.old worker.state",
+    "join leave migrate drain restart ensure on_start throw.moved",
+    "join leave migrate drain call task sleep exclusive long_handlers",
     "full_stop copy_file join ensure stop config.registry_file full_stop.file join.file ensure.ordinary",
     "full_stop join join.storeless worker.entity calls_after_full_stop",
     "join join.storeless metadata stop migrate full_stop",
@@ -80,6 +82,7 @@ class Generator {
       if (has_faults_ && rng_.chance(0.15)) steps.push_back(outside_step(pick(kFaultSteps)));
       if (steps.back().is("full_stop") && is_of_theme("calls_after_full_stop")) call_all_workers(steps);
       add_burst(steps);
+      if (is_of_theme("long_handlers") && long_handlers_ < 2 && rng_.chance(0.3)) add_long_handler(steps);
       if (steps.back().has("one_seed") || (is_of_theme("bus") && rng_.chance(0.6))) add_publications(steps);
       if (has_keeper_ && rng_.chance(0.4)) add_writes(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
@@ -186,6 +189,10 @@ class Generator {
     if (is_on("publish") && rng_.chance(0.7)) step.options["subscribes"];
     for (const auto* hook : {"on_start", "on_stop", "on_role"})
       if (is_on(hook) && rng_.chance(0.5)) step.body.push_back({hook, {}, script(number, 1, false, true)});
+    // It throws seven times, so the child is failed before it runs again.
+    if (Step failure{"throw"}; !step.has("durable") && !step.part("on_start").is("on_start") &&
+                               is_of_theme("throw.moved") && offer(failure, "moved", 0.7))
+      step.body.push_back({"on_start", {}, {failure}});
     return step;
   }
 
@@ -418,6 +425,18 @@ class Generator {
     step.body = script(worker, depth, form.ends_with("task") || form == "reply");
   }
 
+  /// It takes longer than a move waits for a handler that it may interrupt, or than a stop would wait. Two of
+  /// them take less than the timeout of a call.
+  void add_long_handler(std::vector<Step>& steps) {
+    const auto worker = std::to_string(between(0, workers_ - 1));
+    const Step sleep{"sleep", {{"ms", long_handlers_++ == 0 && rng_.chance(0.5) ? "8500" : "4000"}}};
+    steps.push_back(
+        {"call", {{"to", worker}, {"form", "task"}, {"mark", "exclusive"}}, {{"put"}, sleep, {"put"}}});
+    steps.push_back({"wait", {{"ms", pause()}}});
+    steps.push_back({rng_.pick(Words{"leave", "migrate"}),
+                     {{"to", worker}, {"at_home", ""}, {"node", std::to_string(between(0, 3))}}});
+  }
+
   sim::Rng rng_;
   const bool has_faults_;
   const bool has_defaults_;
@@ -427,6 +446,7 @@ class Generator {
   const bool has_keeper_ = rng_.chance(0.75);
   const int workers_ = between(1, 5) + (has_keeper_ ? 1 : 0);
   const int workflows_ = is_of_theme("workflows") || rng_.chance(0.2) ? between(1, 2) : 0;
+  int long_handlers_ = 0;
   std::map<std::string, bool> features_{};
 };
 
