@@ -83,42 +83,35 @@ Delivered delivered(ErrorCode code) {
 
 namespace processhub::detail {
 
-struct KeptBytes::Shared {
-  const std::string bytes;
-  std::atomic<std::size_t> owners{1};
-};
-
-KeptBytes::KeptBytes(std::string_view bytes) : shared_(new Shared{std::string(bytes)}) {}
-
-std::string_view KeptBytes::view() const { return shared_ == nullptr ? std::string_view() : shared_->bytes; }
-
-void KeptBytes::add_owner() noexcept { shared_->owners.fetch_add(1, std::memory_order_relaxed); }
-
-void KeptBytes::remove_owner() noexcept {
-  if (shared_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1) delete shared_;
-}
-
-struct ReadFlag::Shared {
+/// A KeptBytes uses the bytes, and a ReadFlag the flag.
+struct SharedHandle::Value {
+  const std::string bytes{};
   std::atomic<bool> is_set{false};
   std::atomic<std::size_t> owners{1};
 };
 
+void SharedHandle::add_owner() noexcept { value_->owners.fetch_add(1, std::memory_order_relaxed); }
+
+void SharedHandle::remove_owner() noexcept {
+  if (value_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1) delete value_;
+}
+
+KeptBytes::KeptBytes(std::string_view bytes) : shared_(new SharedHandle::Value{std::string(bytes)}) {}
+
+std::string_view KeptBytes::view() const {
+  return shared_.get() == nullptr ? std::string_view() : shared_.get()->bytes;
+}
+
 ReadFlag ReadFlag::create() {
   ReadFlag flag;
-  flag.shared_ = new Shared;
+  flag.shared_ = SharedHandle(new SharedHandle::Value);
   return flag;
 }
 
-bool ReadFlag::is_set() const { return shared_->is_set; }
+bool ReadFlag::is_set() const { return shared_.get()->is_set; }
 
-bool ReadFlag::has_copies() const { return shared_->owners > 1; }
+bool ReadFlag::has_copies() const { return shared_.get()->owners > 1; }
 
-void ReadFlag::add_owner() noexcept { shared_->owners.fetch_add(1, std::memory_order_relaxed); }
-
-void ReadFlag::remove_owner() noexcept {
-  if (shared_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1) delete shared_;
-}
-
-void ReadFlag::set_shared() const noexcept { shared_->is_set = true; }
+void ReadFlag::set_shared() const noexcept { shared_.get()->is_set = true; }
 
 }  // namespace processhub::detail
