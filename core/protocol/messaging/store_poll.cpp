@@ -178,7 +178,7 @@ void StorePoll::list(std::vector<Concern>& out) const {
     out.push_back({"messages_undeliverable", false,
                    "sent messages wait for '" + example.first + "', which " + example.why +
                        (count > 1 ? ", and for " + std::to_string(count - 1) + " more" : ""),
-                   example.why == kHasFailed
+                   example.why == std::string_view(kHasFailed)
                        ? "they are handled when it runs again; hubctl lookup shows why it has failed"
                        : "start it as a durable child, or declare a durable entity type; otherwise list the "
                          "messages with hubctl messages, and drop them"});
