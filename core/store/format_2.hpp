@@ -33,6 +33,8 @@ using Partitions = std::shared_ptr<const std::string>;
 
 /// How long the store remembers tombstones, stopped entities and the numbers of sends.
 inline constexpr std::uint64_t kRetention = 3'600'000'000;
+/// A forgotten call whose number is further ahead of the clock, in µs, is from before a correction of it.
+inline constexpr std::uint64_t kClockSlack = 60'000'000;
 /// A lease ends if it is not renewed for so long.
 inline constexpr std::uint64_t kLeaseTime = 5'000'000;
 /// A lease that another node vouches for gets no older than this.

@@ -83,7 +83,7 @@ Activate::Answer Transactions::on(const Activate& activate) {
   row.activation = by.uid.counter;
   Activate::Answer answer{
       .revision = row.revision, .record = std::exchange(row.record, nullptr), .was_holder_lost = row.lost};
-  answer.forgotten = std::max(tables_.counter(Counter::forgotten), answer.record ? 0 : row.newest_call);
+  answer.forgotten = std::max(forgotten_calls(), answer.record ? 0 : row.newest_call);
   tables_.put_entity(row);
   return answer;
 }
@@ -242,7 +242,7 @@ Send::Answer Transactions::on(const Send& send) {
   if (tables_.has_send(send) && !mutated(Mutation::sends_twice)) return {};
   if (const auto key = check_key(*send.message); key != KeyUse::first)
     return key == KeyUse::reused ? Send::Answer{.outcome = Outcome::taken} : Send::Answer{.is_repeat = true};
-  if (send.number < tables_.settled_of(send.caller) || send.number <= tables_.counter(Counter::forgotten))
+  if (send.number < tables_.settled_of(send.caller) || send.number <= forgotten_calls())
     return {.outcome = Outcome::unknown};
   if (tables_.inbox_has(send.message->receiver, send.inbox_limit, send.message->delay != 0))
     return {.outcome = Outcome::full};
@@ -359,9 +359,16 @@ FindDue::Answer Transactions::on(const FindDue& find) {
 
 // -- housekeeping
 
+/// Only calls older than kRetention are purged, so that is the highest number after the clock was set back.
+std::uint64_t& Transactions::forgotten_calls() {
+  auto& forgotten = tables_.counter(Counter::forgotten);
+  if (forgotten > node_now_ + kClockSlack) forgotten = node_now_ - std::min(node_now_, kRetention);
+  return forgotten;
+}
+
 /// A caller whose clock is far ahead must not lock out all others.
 void Transactions::forget_calls(std::uint64_t up_to) {
-  auto& forgotten = tables_.counter(Counter::forgotten);
+  auto& forgotten = forgotten_calls();
   forgotten = std::max(forgotten, std::min(up_to, node_now_));
 }
 

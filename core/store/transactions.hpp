@@ -69,6 +69,7 @@ class Transactions {
   void append(Box box, Message message);
   void enqueue(Message message);
   bool has_format_3() const { return tables_.format() >= 3; }
+  std::uint64_t& forgotten_calls();
   void forget_calls(std::uint64_t up_to);
   std::uint64_t draw() { return ++tables_.counter(Counter::last_number); }
   std::uint64_t ago(std::uint64_t age) const { return now_ > age ? now_ - age : 0; }

@@ -302,6 +302,11 @@ void single(const Statements<Purge>& out, const Purge& purge) {
           [](const Rows& rows, auto& answer) {
             answer = {.tombstones = rows.number(0, 0), .more = rows.text(0, 1) == "t"};
           });
+  // As Transactions::forgotten_calls().
+  out.add(
+      "UPDATE processhub_counters SET value = $1::bigint - $2::bigint WHERE name = 'forgotten' AND value > "
+      "$1::bigint + $3::bigint",
+      binary_values(wall_clock_us(), kRetention, kClockSlack), [](const Rows&, auto&) {});
   if (out.format < 3) return;
   constexpr const char* kKeys = R"sql(
 WITH gone AS (DELETE FROM processhub_keys WHERE ctid = ANY(ARRAY(SELECT ctid FROM processhub_keys

@@ -5,6 +5,7 @@
 
 #include "core/api/error_text.hpp"
 #include "core/base/mutation.hpp"
+#include "core/store/store.hpp"
 
 namespace processhub::runtime {
 
@@ -14,11 +15,26 @@ void CallMemory::drop_first(Caller& caller) {
   caller.calls.erase(caller.calls.begin());
 }
 
+/// Clocks differ by less than store::kRetention, so a number further ahead is from before a correction.
+void CallMemory::on_time(std::uint64_t now) {
+  now_ = now;
+  if (forgotten_ > now + store::kRetention) forgotten_ = now - std::min(now, store::kRetention);
+}
+
+/// If the caller's clock agrees with ours that the forgotten calls lie in the future, its first attempt is
+/// new.
+bool CallMemory::may_be_forgotten(const protocol::CallNumber& call) const {
+  if (call.number > forgotten_) return false;
+  const bool is_corrected = now_ != 0 && forgotten_ > now_ + store::kClockSlack &&
+                            call.number < now_ + store::kClockSlack && call.number + store::kRetention > now_;
+  return call.again || !is_corrected;
+}
+
 /// A first attempt can arrive after its retry, so it is checked like one.
 CallMemory::Seen CallMemory::deduplicate(const protocol::CallNumber& call, Time deadline) {
   const bool deduplicates = !mutated(Mutation::handles_repeated_calls);
   const bool too_old =
-      deduplicates && call.number <= forgotten_ && (call.again || !mutated(Mutation::trusts_first_attempts));
+      deduplicates && may_be_forgotten(call) && (call.again || !mutated(Mutation::trusts_first_attempts));
   if (too_old && !callers_.contains(call.caller)) return Seen::too_old;
   auto& caller = callers_[call.caller];
   caller.settled = std::max(caller.settled, call.settled);
@@ -41,7 +57,7 @@ CallMemory::Seen CallMemory::look_up(const protocol::CallNumber& call) const {
     if (const auto known = calls.find(call.number); known != calls.end()) return known->second.state;
     if (call.number < caller->second.settled) return Seen::lost;
   }
-  return call.number <= forgotten_ ? Seen::too_old : Seen::never;
+  return may_be_forgotten(call) ? Seen::too_old : Seen::never;
 }
 
 bool CallMemory::reopen(const protocol::CallNumber& call, bool even_if_ended) {
@@ -142,6 +158,7 @@ std::uint64_t CallMemory::newest() const {
 
 void CallMemory::load(const Record& record) {
   forgotten_ = record.forgotten;
+  if (now_ != 0) on_time(now_);
   for (const auto& from : record.callers) {
     auto& caller = callers_[from.caller];
     caller.settled = from.settled;

@@ -27,6 +27,8 @@ class CallMemory {
   };
   CallMemory() = default;
   explicit CallMemory(const Limits& limits) : limits_(limits) {}
+  /// `now`: the wall clock in µs.
+  void on_time(std::uint64_t now);
 
   enum class Seen : std::uint8_t {
     never,     ///< it is begun now
@@ -72,6 +74,7 @@ class CallMemory {
     std::uint64_t newest() const { return calls.empty() ? settled : calls.rbegin()->first; }
   };
   void drop_first(Caller& caller);
+  bool may_be_forgotten(const protocol::CallNumber& call) const;
   void forget_oldest();
   void forget(std::map<std::uint64_t, Caller>::iterator caller);
   void drop_answer(Call& call);
@@ -83,6 +86,7 @@ class CallMemory {
   std::size_t calls_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t forgotten_ = 0;
+  std::uint64_t now_ = 0;  ///< as in on_time(); 0: not known
 };
 
 }  // namespace processhub::runtime

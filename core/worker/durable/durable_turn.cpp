@@ -10,6 +10,7 @@ DurableTurn::DurableTurn(const protocol::effect::StartWorker& start, std::shared
                          Ports ports, const Limits& limits)
     : DurableContext(start, std::move(store), std::move(ports.wake), limits), cause_(start.cause) {
   saves.now = wall_clock();
+  messages.memory.on_time(saves.now);
   saves.report = std::move(ports.report);
   ring = std::move(ports.ring);
   if (ports.view.type != nullptr && !is_passive()) transactions().view().source = std::move(ports.view);
@@ -47,6 +48,7 @@ void DurableTurn::start() {
 DurableTurn::Opening DurableTurn::open(bool is_up, const std::atomic<bool>& is_stopping,
                                        const WorkerClass* type) {
   saves.now = wall_clock();
+  messages.memory.on_time(saves.now);
   saves.tasks->run();
   if (mutated(Mutation::mailbox_goes_first)) first_source_ = from_mailbox;
   if (const auto* refusal = saves.refusal())

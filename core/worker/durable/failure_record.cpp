@@ -27,6 +27,7 @@ void FailureRecord::write() {
 
 void FailureRecord::amend(Record record) {
   CallMemory memory;
+  memory.on_time(saves_.now);
   memory.load(record);
   for (const auto& call : failures_.calls) {
     memory.deduplicate(*call.message.number);

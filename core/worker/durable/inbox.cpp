@@ -38,6 +38,10 @@ void Inbox::on_page(const store::ReadInbox::Answer& answer) {
   answered_at_ = saves_.now;
   is_stale_ = is_stale_ || answer.more;
   page_.assign(answer.messages.begin(), answer.messages.end());
+  // No pause is so long: the clock has been set back since.
+  const auto latest = saves_.now + rules_.pause_after(UINT32_MAX).count() + store::kClockSlack;
+  for (auto& message : page_)
+    if (message.retry_at > latest) message.retry_at = 0;
   one_by_one_ = std::ranges::any_of(page_, [](const auto& message) { return message.attempts != 0; });
   page_was_last_ = !answer.more;
   note_progress();

@@ -108,4 +108,20 @@ TEST_CASE("a call whose answer was dropped does not begin again, unlike one that
   CHECK(next.reopen(half_done));
 }
 
+TEST_CASE("call memory: calls that were forgotten before the clock was set back lock nobody out") {
+  constexpr std::uint64_t kMinute = 60'000'000;
+  constexpr std::uint64_t kNow = 10'000 * kMinute;
+  CallMemory calls;
+  calls.on_time(kNow);
+  calls.load({.forgotten = kNow + 30 * kMinute});
+  CHECK(calls.deduplicate({7, kNow, kNow}) == Seen::never);
+  CHECK(calls.deduplicate({7, kNow, kNow, true}) == Seen::open);
+  // Our own clock may be the wrong one, and have forgotten these.
+  CHECK(calls.deduplicate({8, kNow, kNow, true}) == Seen::too_old);
+  CHECK(calls.deduplicate({9, kNow + 29 * kMinute, 0}) == Seen::too_old);
+  calls.load({.forgotten = kNow + 1'440 * kMinute});
+  CHECK(calls.deduplicate({8, kNow, kNow, true}) == Seen::never);
+  CHECK(calls.deduplicate({9, kNow - 61 * kMinute, 0, true}) == Seen::too_old);
+}
+
 }  // namespace call_memory_test
