@@ -1,8 +1,10 @@
-// Subscriptions: the durable subscriptions of a node, and the receivers that they give a publication.
-// Immutable; any thread.
+// Subscriptions: the durable subscriptions that a node applies, and the receivers that they give a
+// publication. Immutable; any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <span>
@@ -10,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "processhub/config.hpp"
 #include "processhub/topic.hpp"
 #include "processhub/worker.hpp"
@@ -65,6 +68,25 @@ class Subscriptions {
   std::vector<Rule> rules_;
   /// The index of each rule, by the text of its pattern before the first wildcard.
   std::multimap<std::string, std::size_t, std::less<>> by_prefix_{};
+};
+
+/// The Subscriptions that count now. They change only when a node brings other ones, so each version is kept,
+/// and a reader needs no lock. Any thread.
+class CurrentSubscriptions {
+ public:
+  explicit CurrentSubscriptions(std::span<const DurableSubscription> all) { set(all); }
+
+  const Subscriptions& operator*() const { return *current_.load(std::memory_order_acquire); }
+  const Subscriptions* operator->() const { return &**this; }
+  void set(std::span<const DurableSubscription> all) {
+    const LockGuard lock(mutex_);
+    current_.store(&versions_.emplace_back(all), std::memory_order_release);
+  }
+
+ private:
+  Mutex mutex_{};
+  std::list<Subscriptions> versions_ PH_GUARDED_BY(mutex_){};
+  std::atomic<const Subscriptions*> current_{};
 };
 
 /// "subscription 'stock'", or with its topic if it has no name.

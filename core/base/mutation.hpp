@@ -98,6 +98,10 @@ enum class Mutation : std::uint8_t {
   confirms_without_subscription,  ///< a node confirms although it lacks a durable subscription of a member
   copies_share_a_number,          ///< the store takes the second copy of a confirmed publication for a retry
   copy_misses_save,               ///< a durable worker's copies for subscriptions are not part of its save
+  nobody_is_gone,                 ///< a node that was forgotten, or has left long ago, is still expected
+  first_copy_wins,                ///< of two copies of a child, an unused one displaces one that has worked
+  forgets_former_voters,          ///< a node that has given up its vote forms a cluster when it is alone
+  applies_only_own_rules,         ///< a node ignores the durable subscriptions in the store
 };
 
 #ifdef PROCESSHUB_MUTATIONS

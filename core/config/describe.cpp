@@ -118,7 +118,7 @@ std::string describe_plugin_options(const NodeConfig& node) {
 
 std::string describe_node(const NodeConfig& node) {
   std::string out =
-      described("this node's name, unique in the cluster; default: host name, process id and a number",
+      described("this node's name, unique in the cluster; default: from its address, or new at each start",
                 "text", lines_of(config::kName, node.name.empty() ? Values{} : Values{node.name}));
   out +=
       described("shared library with worker types, for hubd; a relative path starts at the working directory",

@@ -68,6 +68,8 @@ const std::array kHubOptions{
            "time between removals of departed nodes from the member list", 1},
     Option{"migration_timeout", &H::migration_timeout, Unit::duration, "a move that takes longer is retried",
            1},
+    Option{"takeover_delay", &H::takeover_delay, Unit::duration,
+           "how long the children of a lost node wait for its restart before this node takes them over"},
     Option{"max_concurrent_moves", &H::max_concurrent_moves, Unit::count,
            "how many children may be moving to one node at a time", 1},
     Option{"max_move_delay", &H::max_move_delay, Unit::duration,

@@ -10,6 +10,7 @@
 #include "core/config/draft.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/hook_options.hpp"
+#include "core/config/node_name.hpp"
 #include "core/config/option_table.hpp"
 
 namespace processhub::config {
@@ -40,6 +41,15 @@ Found names(const HubConfig& c) {
   if (c.name.empty()) return {};
   if (auto text = name_problem(c.name); !text.empty()) return problem(std::string(kName), text);
   return {};
+}
+
+/// Each crash would leave a name behind that these quorums count.
+Found stable_name(const HubConfig& c) {
+  const auto& quorum = c.partition_tolerance.name;
+  const bool counts_names = quorum == "majority_quorum" || quorum == "dynamic_quorum";
+  if (!counts_names || !c.name.empty() || c.listen.empty() || !name_of_address(c).empty()) return {};
+  return problem("listen",
+                 quorum + " needs a name that outlasts a restart: set name, or listen on a fixed port");
 }
 
 enum class Use : std::uint8_t { bind, reach };
@@ -259,8 +269,9 @@ std::string name_problem(std::string_view name) {
 }
 
 std::optional<Problem> find_problem(const HubConfig& config) {
-  for (const auto& check : {each_option, names, addresses, wildcards, keys, exposure, times, threads,
-                            children, hooks, gateway, tracing, host_memory, host_counts, subscriptions}) {
+  for (const auto& check :
+       {each_option, names, addresses, stable_name, wildcards, keys, exposure, times, threads, children,
+        hooks, gateway, tracing, host_memory, host_counts, subscriptions}) {
     if (auto found = check(config)) return found;
   }
   return std::nullopt;

@@ -24,6 +24,7 @@ struct NodeContext {
   Transport& transport;  ///< other threads than the loop use only wake()
   NodeProcess& process;
   CallbackRunner& callbacks;
+  const CurrentSubscriptions& subscriptions;
   protocol::TapSink* tap = nullptr;
   bool records_spans = false;
   NodeProbe* probe = nullptr;

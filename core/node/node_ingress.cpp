@@ -202,7 +202,8 @@ Result<void> NodeIngress::tell(protocol::Event event) {
 /// A durable worker's publication waits for its save, and cannot be refused then.
 Result<void> NodeIngress::publish(event::PublishTopic publication,
                                   processhub::detail::LabelledBody labelled) {
-  auto copies = subscriptions_.copies_of(publication.topic, publication.message, publication.body, labelled);
+  auto copies =
+      node_.subscriptions->copies_of(publication.topic, publication.message, publication.body, labelled);
   if (!copies) return copies.error();
   publication.copies = std::move(*copies);
   if (const auto* gate = node_.core.publish_gate(); gate != nullptr && DurableLife::current() == nullptr)

@@ -62,7 +62,6 @@ class NodeIngress {
   const HomeProcess home_{};
   NodeContext& node_;
   protocol::DirectCalls& direct_calls_;
-  const Subscriptions subscriptions_{node_.config.subscriptions};
   const bool mailboxes_block_ = node_.config.mailbox_policy == "block";
 };
 

@@ -230,6 +230,10 @@ struct WorkerUp {
   std::uint64_t serial = 0;
   bool may_defer_moves = false;  ///< it is to be asked before a planned move
 };
+/// The worker of a child that is not durable takes its first message for a handler that is not const.
+struct WorkerUsed {
+  std::uint64_t serial = 0;
+};
 /// The answer to SetRole.
 struct RoleTaken {
   std::uint64_t serial = 0;
@@ -359,7 +363,7 @@ using EventWith =
           event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered, event::Saved,
           event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
           event::EntityResized, event::HostReadiness, event::AskTopicPosition, event::PublicationsDropped,
-          event::RouteClosed, event::Submitted<Requests>...>;
+          event::RouteClosed, event::WorkerUsed, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

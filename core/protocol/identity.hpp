@@ -43,6 +43,12 @@ struct Identity {
   std::shared_ptr<RegistryUpdate> registry{};
   /// How many more bytes of events the program's handlers take now; none: any number.
   std::function<std::size_t()> event_room{};
+  std::optional<bool> has_default_name{};  ///< as in MemberRecord
+  /// The durable subscriptions that the node's threads apply; the core changes them. Null: only the core
+  /// does.
+  std::shared_ptr<CurrentSubscriptions> subscriptions{};
+  /// The note kSubscriptionNote, as it was stored at the start. None: this node cannot use its store's notes.
+  std::optional<std::string> subscription_note{};
 
   void set_views_and_workflows(const WorkerTypes& all) {
     views = view_types_of(all);

@@ -4,10 +4,12 @@
 
 #include <utility>
 
+#include "core/api/longest_leave.hpp"
 #include "core/api/requests.hpp"
 #include "core/api/subscriptions.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/host_name.hpp"
+#include "core/config/node_name.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/hosts/os/host_command.hpp"
 #include "core/runtime/identity.hpp"
@@ -25,8 +27,10 @@ namespace event = protocol::event;
 
 constexpr std::size_t kCallbackThreads = 2;  // one slow callback does not hold up the others
 
-/// Containers may share a host name, and each counts its processes from 1.
-std::string default_name() {
+/// Without a fixed address the name is new at each start. Containers may share a host name, and each counts
+/// its processes from 1.
+std::string default_name(const HubConfig& config) {
+  if (auto stable = config::name_of_address(config); !stable.empty()) return stable;
   return host_name().value_or("node") + "-" + std::to_string(::getpid()) + "-" +
          std::to_string(runtime::random_number() % 1'000'000);
 }
@@ -58,12 +62,14 @@ Hub::Impl::Impl(const HubConfig& config, runtime::HubParts parts)
       parts_(std::move(parts)),
       types_(std::make_shared<const WorkerTypes>(parts_.types)),
       log_(config.hub_id, config.name, config.log_level),
+      subscriptions_(std::make_shared<CurrentSubscriptions>(config.subscriptions)),
       callbacks_(kCallbackThreads, [this](const std::string& text) { log_.error(LogPart::workers, text); }),
       hooks_([this](const std::string& text) { log_.warn(LogPart::hooks, text); }, config.hook_timeout) {}
 
 Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::HubParts parts) {
-  if (config.name.empty()) config.name = default_name();
   if (auto valid = config.validate(); !valid) return valid.error();
+  const bool has_default_name = config.name.empty();
+  if (has_default_name) config.name = default_name(config);
   if (!parts.types.error().empty()) return {ErrorCode::invalid, parts.types.error()};
   auto first_host = prepare_hosts(parts.types, config);
   if (!first_host) return first_host.error();
@@ -78,7 +84,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();
   if (auto made = impl->make_http_parts(config); !made) return made.error();
-  auto node = impl->make_node(std::move(config), nullptr);
+  auto node = impl->make_node(std::move(config), has_default_name, nullptr);
   if (!node) return node.error();
   if (auto hosts = (*node)->start_hosts(std::move(*first_host)); !hosts) return hosts.error();
   impl->use(std::move(*node));
@@ -111,7 +117,8 @@ Hub::Impl::~Impl() {
   nodes_.clear();
 }
 
-Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config, const HubNode* before) {
+Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config, bool has_default_name,
+                                                      const HubNode* before) {
   return HubNode::make(
       std::move(config),
       {types_, parts_, callbacks_, hooks_, log_,
@@ -126,7 +133,7 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config, const Hu
                    client, request, reply.code, std::move(reply.body), too_long.body, too_long.code});
              });
        },
-       [this] { stopped_.ring(); }, *this, spans_},
+       [this] { stopped_.ring(); }, *this, spans_, subscriptions_, has_default_name},
       before);
 }
 
@@ -362,11 +369,11 @@ std::string Hub::Impl::termination_reason() const {
   return at_hub_priority([&] { return node().cluster().why_ended(); });
 }
 
-/// Says LEAVE and waits until the children are elsewhere, at most drain_timeout.
+/// Says LEAVE and waits until the children are elsewhere, or the core has given up.
 Result<void> Hub::Impl::leave(HubNode& node) {
   const auto left = ask(request::Leave{});
   const auto margin = std::chrono::milliseconds(2'500);  // the last children end, and links come to rest
-  const auto answer = left.wait_for(node.config().drain_timeout + margin);
+  const auto answer = left.wait_for(longest_leave(node.config()) + margin);
   if (!answer) return {ErrorCode::timeout, "the cluster did not take over everything within drain_timeout"};
   return *answer;
 }

@@ -98,6 +98,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::FigureHistory* history() const override { return &history_; }
   void note_change(runtime::Change change) override;
   void note_refused(const Principal& who, const Error& why) override;
+  const CurrentSubscriptions& durable_subscriptions() const { return *subscriptions_; }
 
  private:
   Result<void> make_http_parts(const HubConfig& config);
@@ -106,7 +107,8 @@ class Hub::Impl final : public runtime::AdminHub {
   Result<void> submit_unaltered(request::Any request, runtime::Answer answer);
   void check_and_join(request::Join join, runtime::Answer answer);
   Result<void> pass_to_core(request::Any request, runtime::Answer answer);
-  Result<std::unique_ptr<runtime::HubNode>> make_node(HubConfig config, const runtime::HubNode* before);
+  Result<std::unique_ptr<runtime::HubNode>> make_node(HubConfig config, bool has_default_name,
+                                                      const runtime::HubNode* before);
   void use(std::unique_ptr<runtime::HubNode> node);
   Result<void> leave_and_stop();
   Result<void> replace_node(std::string name, std::string endpoint);
@@ -121,6 +123,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::HubParts parts_;
   const std::shared_ptr<const WorkerTypes> types_;
   const runtime::Logger log_;
+  const std::shared_ptr<CurrentSubscriptions> subscriptions_;
   runtime::Bell stopped_;
   runtime::CallbackPool callbacks_;
   runtime::HookRunner hooks_;

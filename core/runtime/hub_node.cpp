@@ -116,7 +116,8 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
            .crash_site = crash_site_,
            .tap = &tap_,
            .spans = shared_.spans,
-           .proxy = proxy_},
+           .proxy = proxy_,
+           .subscriptions = shared_.subscriptions},
           *this) {
   node_.workers = &host_.engine();
   node_.proxy = proxy_.get();
@@ -149,6 +150,9 @@ protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
                                        Subscriptions(config_.subscriptions));
   identity.make_strategies = shared_.parts.make_strategies;
   identity.notes = storage_.notes_at_start;
+  identity.has_default_name = shared_.has_default_name;
+  identity.subscriptions = shared_.subscriptions;
+  identity.subscription_note = storage_.subscription_note;
   identity.set_views_and_workflows(*shared_.types);
   identity.registry = storage_.registry.content;
   if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());

@@ -41,6 +41,8 @@ class HubNode final : private WorkerRelay, private NodeProcess {
     std::function<void()> on_end;     ///< the node was ended by its cluster; called on its loop
     HubPort& hub;                     ///< whose node it is, as workers reach it
     std::shared_ptr<SpanSink> spans;  ///< null: none are recorded
+    std::shared_ptr<CurrentSubscriptions> subscriptions;
+    bool has_default_name;
   };
 
   struct Network {
@@ -142,7 +144,14 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   Tap tap_{};
   protocol::HubCore core_;
   const std::unique_ptr<Transport> transport_;
-  NodeContext node_{config_, core_, *transport_, *this, shared_.callbacks, &tap_, shared_.spans != nullptr};
+  NodeContext node_{config_,
+                    core_,
+                    *transport_,
+                    *this,
+                    shared_.callbacks,
+                    *shared_.subscriptions,
+                    &tap_,
+                    shared_.spans != nullptr};
   NodeIngress ingress_{node_};
   HubLoop loop_;     // its thread ends in the destructor's body, before anything it uses
   WorkerHost host_;  // destroyed first, because its workers use the members above

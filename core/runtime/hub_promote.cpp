@@ -72,7 +72,7 @@ Result<void> Hub::Impl::replace_node(std::string name, std::string endpoint) {
   if (auto valid = config.validate(); !valid) return valid;
   config.static_children.clear();  // those that live come along, and the others were stopped
   const runtime::SignalsBlocked for_our_threads;
-  auto next = make_node(std::move(config), &before);
+  auto next = make_node(std::move(config), false, &before);
   if (!next) return next.error();
   if (auto hosts = (*next)->start_hosts(nullptr); !hosts) return hosts;
 

@@ -11,19 +11,25 @@ namespace processhub::runtime {
 
 namespace {
 
-Result<store::Notes> read_notes_of_node(store::Store& from, const HubConfig& config) {
+/// `what` begins the error.
+Result<store::Notes> read_notes(store::Store& from, std::string prefix, const std::string& what) {
   constexpr std::chrono::seconds kPatience{10};
+  const auto read = std::make_shared<std::promise<store::Notes>>();
+  auto answer = read->get_future();
+  from.ask(store::ReadNotes{std::move(prefix)},
+           [read](store::ReadNotes::Answer stored) { read->set_value(std::move(stored.notes)); });
+  if (answer.wait_for(kPatience) != std::future_status::ready)
+    return {ErrorCode::system, what + " cannot be read: no answer within 10 s. " + from.trouble()};
+  return answer.get();
+}
+
+Result<store::Notes> read_notes_of_node(store::Store& from, const HubConfig& config) {
+  const auto what = std::string(config.crash_file.empty() ? "store" : "crash_file") + ": the crash marks";
   store::Notes notes;
   for (auto prefix : {std::string(protocol::kCrashNotes), protocol::vote_note(config.name)}) {
-    const auto read = std::make_shared<std::promise<store::Notes>>();
-    auto answer = read->get_future();
-    from.ask(store::ReadNotes{std::move(prefix)},
-             [read](store::ReadNotes::Answer stored) { read->set_value(std::move(stored.notes)); });
-    if (answer.wait_for(kPatience) != std::future_status::ready)
-      return {ErrorCode::system, std::string(config.crash_file.empty() ? "store" : "crash_file") +
-                                     ": the crash marks cannot be read: no answer within 10 s. " +
-                                     from.trouble()};
-    notes.merge(answer.get());
+    auto some = read_notes(from, std::move(prefix), what);
+    if (!some) return some;
+    notes.merge(*some);
   }
   return notes;
 }
@@ -78,6 +84,12 @@ Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& p
     if (!earlier) return earlier.error();
     earlier->erase(protocol::vote_note(config.name));
     notes->merge(*earlier);
+  }
+  if (out.children && out.children->keeps_notes()) {
+    const std::string name(protocol::kSubscriptionNote);
+    auto stored = read_notes(*out.children, name, "store: the durable subscriptions");
+    if (!stored) return stored.error();
+    out.subscription_note = (*stored)[name];
   }
   out.notes_at_start = std::move(*notes);
   return out;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/protocol/topics/subscription_note.hpp"
 #include "core/runtime/hub_parts.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/store/store.hpp"
@@ -16,6 +17,8 @@ struct NodeStorage {
   std::shared_ptr<store::Store> notes{};
   /// As protocol::Identity::notes.
   std::optional<store::Notes> notes_at_start{};
+  /// As protocol::Identity::subscription_note.
+  std::optional<std::string> subscription_note{};
   RegistryFile registry{};  ///< it has no content if its writer is that of the node before a promotion
 
   /// Waits until the notes are read, because no child may start before. `log` outlives the stores.
@@ -23,7 +26,7 @@ struct NodeStorage {
   static Result<NodeStorage> open(const HubConfig& config, const HubParts& parts, const Logger& log,
                                   const NodeStorage* before);
   store::Store& for_request(const store::Request& request) const {
-    return store::is_about_notes(request) ? *notes : *children;
+    return protocol::is_for_own_notes(request) ? *notes : *children;
   }
   void close() const;
 };

@@ -40,6 +40,7 @@ struct StartProgress {
   bool only_prepared = false;  ///< on_start waits for resume
   bool up = false;             ///< on_start has returned
   bool state_refused = false;  ///< turn; its class could not read it
+  bool has_worked = false;     ///< turn; event::WorkerUsed is sent, or need not be
 };
 
 /// Whether the inline handlers of a worker keep to their time. One overrun may be the scheduler's doing, for

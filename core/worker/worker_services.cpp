@@ -12,7 +12,8 @@ WorkerServices::WorkerServices(const HubConfig& config, Options options, WorkerE
               config.inline_limit,     config.shutdown_timeout,
               config.mailbox_limit,    config.blocking_threads,
               config.blocking_queue},
-      subscriptions_(config.subscriptions),
+      subscriptions_(options_.subscriptions ? options_.subscriptions
+                                            : std::make_shared<CurrentSubscriptions>(config.subscriptions)),
       executor_(std::move(executor)),
       port_(events),
       durable_limits_{config.max_state,

@@ -33,9 +33,10 @@ class WorkerServices {
     CallMemory::Limits call_memory{};
     /// For the simulator: runs as the first part of every handler, and may throw as the handler would.
     std::function<void(const WorkerCell&, const protocol::PostedMessage&)> before_handler{};
-    std::shared_ptr<SpanSink> spans{};       ///< null: none are recorded
-    std::shared_ptr<PriorityProxy> proxy{};  ///< may be null
-    bool recreates_workflows = false;        ///< for the test kit: the activation ends after each step
+    std::shared_ptr<SpanSink> spans{};                            ///< null: none are recorded
+    std::shared_ptr<PriorityProxy> proxy{};                       ///< may be null
+    std::shared_ptr<const CurrentSubscriptions> subscriptions{};  ///< null: those of the configuration
+    bool recreates_workflows = false;  ///< for the test kit: the activation ends after each step
   };
   /// As the options of the same names say.
   struct Limits {
@@ -52,7 +53,7 @@ class WorkerServices {
   const std::string& hub_id() const { return hub_id_; }
   const Options& options() const { return options_; }
   const Limits& limits() const { return limits_; }
-  const Subscriptions& subscriptions() const { return subscriptions_; }
+  const Subscriptions& subscriptions() const { return **subscriptions_; }
   const DurableLife::Limits& durable_limits() const { return durable_limits_; }
   WorkerExecutor& executor() const { return *executor_; }
   EventPort& port() { return port_; }
@@ -88,7 +89,7 @@ class WorkerServices {
   const Options options_;
   const std::string hub_id_;
   const Limits limits_;
-  const Subscriptions subscriptions_;
+  const std::shared_ptr<const CurrentSubscriptions> subscriptions_;
   const std::unique_ptr<WorkerExecutor> executor_;
   const Time began_ = executor_->now();
   EventPort port_;

@@ -59,6 +59,12 @@ class TurnScope {
                                cell.describe() + " is not durable"});
 }
 
+[[gnu::cold]] void note_work(WorkerCell& cell, const protocol::PostedMessage& message) {
+  if (has_system_prefix(message.message)) return;
+  cell.begun.has_worked = true;
+  if (!cell.setup().entity) cell.engine().notify(protocol::event::WorkerUsed{cell.serial()});
+}
+
 /// Refuses a call to a durable worker whose answer would come too late. The first call of an entity was
 /// admitted with its activation.
 bool sheds(WorkerCell& cell, protocol::PostedMessage& call, QueuedAt queued, bool reads) {
@@ -353,6 +359,8 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   }
   if (handler != nullptr && handler->transactional) [[unlikely]]
     return refuse_transaction(*cell_, message), true;
+  if (!cell_->begun.has_worked && (handler == nullptr || !handler->reads)) [[unlikely]]
+    note_work(*cell_, message);
   note_handled(message);
   const auto measured = measure(message, handler);
   // An inline handler runs in the middle of somebody else's.

@@ -10,6 +10,7 @@ Nodes and Python clients of both exchange publications, also a node that joins l
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored. Both share a store, on PostgreSQL too under pg_virtualenv.
 A cluster with default options is rolled to NEW and back. While all its nodes are NEW, no move loses a state.
+So is a cluster with default names under majority_quorum, which then survives two kills of one node.
 """
 import collections
 import contextlib
@@ -238,6 +239,30 @@ def roll_with_default_options(folder, old, new):
         cluster.end()
 
 
+def roll_under_majority(folder, old, new):
+    folder.mkdir()
+    (folder / 'node.ini').write_text(f'store = sqlite:{folder}/store.db\npartition_tolerance = majority_quorum\n'
+                                     '[partition_tolerance]\ninitial_cluster_size = 3\n')
+    cluster = Cluster(folder, '--config', folder / 'node.ini', has_names=False)
+    a = cluster.endpoints['a']
+    try:
+        for name in NAMES:
+            cluster.launch(name, old)
+        cluster.wait_until_all(old, 'a')
+        spec = ['c', '--count', str(CHILDREN), '--type', 'counter', '--durable']
+        check('children start', ask(old, a, ['start', *spec]))
+        with under_load(cluster, 'the upgrade of a majority without names', keeps_states=True):
+            cluster.roll(new)
+        for _ in range(2):
+            cluster.nodes['c'].kill()
+            cluster.nodes['c'].wait()
+            cluster.start('c', new)
+        with under_load(cluster, 'the rollback of a majority without names', keeps_states=True):
+            cluster.roll(old)
+    finally:
+        cluster.end()
+
+
 def mix_versions(folder, old, new, rounds):
     cluster = Cluster(folder, '--migration', 'hot_swap')
     load = Load(list(cluster.endpoints.values()))
@@ -283,6 +308,7 @@ def main():
     folder = Path(tempfile.mkdtemp(prefix='processhub-compat-'))
     mix_versions(folder, old, new, rounds=int(sys.argv[3]) if len(sys.argv) > 3 else 1)
     roll_with_default_options(folder / 'default-options', old, new)
+    roll_under_majority(folder / 'majority', old, new)
     shutil.rmtree(folder)
 
 

@@ -22,20 +22,24 @@ def free_port():
 
 
 class Cluster:
-    def __init__(self, folder, *options):
-        self.folder, self.options = Path(folder), options
+    def __init__(self, folder, *options, has_names=True):
+        self.folder, self.options, self.has_names = Path(folder), options, has_names
         self.endpoints = {name: f'tcp://127.0.0.1:{free_port()}' for name in NAMES}
         self.nodes = {}
 
     def start(self, name, programs, *more):
-        words = [programs / 'hubd', '--name', name, '--listen', self.endpoints[name],
+        self.launch(name, programs, *more)
+        self.wait_until_all(programs, name)
+
+    def launch(self, name, programs, *more):
+        naming = ('--name', name) if self.has_names else ()
+        words = [programs / 'hubd', *naming, '--listen', self.endpoints[name],
                  '--plugin', programs / 'libcounter.so', '--plugin', programs / 'libledger.so',
                  *self.options, *more]
         for seed in self.endpoints.values():
             words += ['--seed', seed]
         with open(self.folder / f'{name}.log', 'a', encoding='utf-8') as log:
             self.nodes[name] = subprocess.Popen(words, stdout=log, stderr=log)
-        self.wait_until_all(programs, name)
 
     def wait_until_all(self, programs, name):
         """Every running node sees every other."""

@@ -20,6 +20,7 @@
 #include "tests/support/registry_restarts.hpp"
 #include "tests/support/seat_model.hpp"
 #include "tools/hub-sim/bank/bank.hpp"
+#include "tools/hub-sim/churn/churn.hpp"
 #include "tools/hub-sim/forked/forked_search.hpp"
 #include "tools/hub-sim/programs/simulation.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
@@ -46,6 +47,7 @@ using Play = std::string (*)(std::uint64_t seed);
 
 std::string play_swarm(std::uint64_t seed) { return violation_of(run_swarm(seed, {}, {})); }
 std::string play_bank(std::uint64_t seed) { return violation_of(run_bank(seed, {}, {})); }
+std::string play_churn(std::uint64_t seed) { return violation_of(run_churn(seed, {}, {})); }
 std::string play_workflows(std::uint64_t seed) { return violation_of(run_workflows(seed, {}, {})); }
 /// For a bug that repeats messages without end: with a fast store, one seed takes minutes.
 std::string play_slow_bank(std::uint64_t seed) {
@@ -156,6 +158,10 @@ const std::vector<Mutant> kMutants{
     {Mutation::drops_unused_state, "drops_unused_state", 3000, nullptr, play_program},
     {Mutation::copies_share_a_number, "copies_share_a_number", 3000, nullptr, play_program},
     {Mutation::copy_misses_save, "copy_misses_save", 3000, nullptr, play_program},
+    {Mutation::nobody_is_gone, "nobody_is_gone", 200, nullptr, play_churn},
+    {Mutation::first_copy_wins, "first_copy_wins", 200, nullptr, play_churn},
+    {Mutation::forgets_former_voters, "forgets_former_voters", 200, nullptr, play_churn},
+    {Mutation::applies_only_own_rules, "applies_only_own_rules", 3000, nullptr, play_program},
     {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},

@@ -35,9 +35,10 @@ struct Site {
   }
 
   void boot(std::size_t host) {
-    ++boots;  // new names sort in no order
-    names[host] =
-        habits.new_names ? "n" + std::to_string(boots * 37 % 101) + "-" + std::to_string(boots) : hosts[host];
+    ++boots;  // new names sort in no order, and have the form of a default name
+    names[host] = habits.new_names
+                      ? "n" + std::to_string(boots * 37 % 101) + "-" + std::to_string(boots) + "-1"
+                      : hosts[host];
     cluster.add_node(names[host], habits.one_seed ? Names{hosts[0]} : hosts, hosts[host],
                      [&](HubConfig& config) {
                        for (const auto& [id, argument] : file)

@@ -91,6 +91,10 @@ TEST_CASE("node driver: the answers to one frame leave together, but do not wait
   auto& faults = world.cluster.faults();
   faults.turn_delay_max = {};
   faults.worker.turn_max = 100us;
+  for (int i = 0; i < kChildren; ++i) world.call("a", i);  // a worker reports its first work by itself
+  world.cluster.run_for(10ms);
+  world.calls.clear();
+  world.answer_batches = 0;
   for (int i = 0; i < kChildren; ++i) world.call("a", i);
   world.cluster.run_for(10ms);
   CHECK(world.answered() == kChildren);

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tools/hub-sim/bank/bank.hpp"
+#include "tools/hub-sim/churn/churn.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
 #include "tools/hub-sim/workflows/workflows.hpp"
 
@@ -76,6 +77,10 @@ TEST_CASE("a bank under faults loses no transfer, part 2 of 2") { play_bank(2); 
 TEST_CASE("workflows under faults and an upgrade all end, and are exact") {
   for (std::uint64_t seed = 1; seed <= seed_count() / 10; ++seed)
     play_workload(run_workflows, "--workflows", seed);
+}
+
+TEST_CASE("nodes that boot alone, restart and are replaced keep the invariants") {
+  for (std::uint64_t seed = 1; seed <= seed_count() / 5; ++seed) play_workload(run_churn, "--churn", seed);
 }
 
 TEST_CASE("a bank: an answer for a node that is not yet a peer, and a table in a passive instance") {

@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "tools/hub-sim/bank/bank.hpp"
+#include "tools/hub-sim/churn/churn.hpp"
 #include "tools/hub-sim/workflows/workflows.hpp"
 
 namespace po = boost::program_options;
@@ -88,6 +89,7 @@ po::options_description described() {
           "planned changes only: members join, leave and restart, children move; nobody "
           "crashes, and no call may fail")                                                                  //
       ("bank", po::bool_switch(), "a bank of entities and durable children that pay each other with send")  //
+      ("churn", po::bool_switch(), "nodes that boot alone, restart and are replaced, under each quorum")    //
       ("workflows", po::bool_switch(), "orders as workflows, with an upgrade that inserts a step")          //
       ("programs", po::bool_switch(),
        "generated programs, which are held to the manual; a plan is then a program")  //
@@ -153,7 +155,8 @@ void read_runs(const po::variables_map& values, Arguments& out) {
 void read_programs(const po::variables_map& values, Arguments& out) {
   out.programs = values["programs"].as<bool>();
   if (!out.programs) return;
-  for (const auto* name : {"nodes", "seconds", "stores", "planned", "bank", "workflows", "fault", "scale"})
+  for (const auto* name :
+       {"nodes", "seconds", "stores", "planned", "bank", "churn", "workflows", "fault", "scale"})
     if (values.contains(name) && !values[name].defaulted())
       throw std::invalid_argument(
           fmt::format("--programs takes no --{}: edit the program's text instead", name));
@@ -187,8 +190,8 @@ Arguments read_arguments(int argc, const char* const* argv) {
   out.swarm.stores = values["stores"].as<double>();
   if (!values["stores"].defaulted()) out.runner.replay_flags += fmt::format(" --stores {}", out.swarm.stores);
   if (out.swarm.planned) out.runner.replay_flags += " --planned";
-  for (const auto& [name, play] :
-       {std::pair("bank", &sim::run_bank), std::pair("workflows", &sim::run_workflows)}) {
+  for (const auto& [name, play] : {std::pair("bank", &sim::run_bank), std::pair("churn", &sim::run_churn),
+                                   std::pair("workflows", &sim::run_workflows)}) {
     if (!values[name].as<bool>()) continue;
     if (out.shrink || !out.runner.write_plan.empty())
       throw std::invalid_argument(fmt::format("--{} has no plans", name));

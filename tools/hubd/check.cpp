@@ -192,8 +192,9 @@ Result<void> check_args(const HubConfig& hub, const WorkerTypes& types) {
 
 /// Returns the doubts about the types, entities and subscriptions of all hubs.
 Result<std::vector<std::string>> verify_hubs(NodeConfig config, const config::Places& places) {
-  for (auto& hub : config.hubs)
-    if (hub.listen.empty()) hub.listen = "tcp://127.0.0.1:0";  // a start may still get it as a flag
+  // A start may still get it as a flag. Nothing is bound here.
+  for (int port = 0; auto& hub : config.hubs)
+    if (hub.listen.empty()) hub.listen = "tcp://127.0.0.1:" + std::to_string(++port);
   const auto loaded = prepare(config, places);
   if (!loaded) return loaded.error();
   auto doubts = loaded->types.doubts();

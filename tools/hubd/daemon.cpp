@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/api/longest_leave.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
 #include "tools/hubd/check.hpp"
@@ -130,7 +131,8 @@ Result<Daemon> Daemon::start(const NodeConfig& config, const config::Places& pla
   Daemon daemon(hubs, std::move(log), ListenAddresses(config.hubs));
   for (const auto& hub : config.hubs) {
     daemon.longest_drain_ = std::max(daemon.longest_drain_, hub.drain_timeout);
-    daemon.longest_end_ = std::max(daemon.longest_end_, hub.drain_timeout + hub.shutdown_timeout + kEndTakes);
+    daemon.longest_end_ =
+        std::max(daemon.longest_end_, longest_leave(hub) + hub.shutdown_timeout + kEndTakes);
   }
   if (!config.metrics.empty()) {
     if (auto ok = daemon.offer_metrics(config.metrics); !ok) return of_node(places, ok.error());

@@ -71,7 +71,7 @@ std::string audit_details(const Exchange& exchange) {
 
 }  // namespace
 
-Access::Access(const HubConfig& config, const Subscriptions& subscriptions, std::vector<Token> tokens,
+Access::Access(const HubConfig& config, const CurrentSubscriptions& subscriptions, std::vector<Token> tokens,
                runtime::Logger log)
     : subscriptions_(subscriptions),
       tokens_file_(config.gateway_tokens),
@@ -181,7 +181,7 @@ std::optional<Response> Access::authorize_publication(Exchange& exchange, std::s
     return authorize(exchange, "publish", [&](const Principal& who, const Token& token) {
       if (auto no = processhub::authorize(who, MessageVerb::publish, topic, message)) return no;
       return foreign_key_refusal({who.user, token.rights.publishes, who.rights.publishes}, topic,
-                                 subscriptions_.matching(topic, message));
+                                 subscriptions_->matching(topic, message));
     });
   if (std::ranges::any_of(open_topics_, [&](const auto& pattern) { return topic_matches(pattern, topic); }))
     return std::nullopt;
@@ -193,7 +193,7 @@ std::optional<Response> Access::authorize_subscription(Exchange& exchange, std::
   return authorize(exchange, "subscribe", [&](const Principal& who, const Token& token) {
     if (auto no = topic_refusal(who, Right::subscribe, "subscribe", pattern)) return no;
     std::vector<const Subscriptions::Rule*> rules;
-    for (const auto& rule : subscriptions_.rules()) rules.push_back(&rule);
+    for (const auto& rule : subscriptions_->rules()) rules.push_back(&rule);
     return foreign_key_refusal({who.user, token.rights.topics, who.rights.topics}, pattern, rules);
   });
 }

@@ -38,7 +38,7 @@ class RateLimit {
 
 class Access {
  public:
-  Access(const HubConfig& config, const Subscriptions& subscriptions, std::vector<Token> tokens,
+  Access(const HubConfig& config, const CurrentSubscriptions& subscriptions, std::vector<Token> tokens,
          runtime::Logger log);
 
   /// Sets the exchange's `who`, `holder` and `origin`.
@@ -75,7 +75,7 @@ class Access {
   void audit(const std::string& kind, std::string_view details) PH_REQUIRES(mutex_);
   void flush_before(Time time) PH_REQUIRES(mutex_);
 
-  const Subscriptions& subscriptions_;
+  const CurrentSubscriptions& subscriptions_;
   const std::string tokens_file_;
   std::vector<std::string> origins_{};
   const std::vector<std::string> open_topics_;  ///< gateway_publish

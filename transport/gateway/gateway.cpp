@@ -64,10 +64,9 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
         url_((files.certificate ? "https://" : "http://") +
              config.gateway.substr(0, config.gateway.rfind(':') + 1) + std::to_string(http::port_of(socket))),
         stream_age_(config.gateway_stream_age),
-        subscriptions_(config.subscriptions),
         json_(*hub.worker_types(), config),
         openapi_(openapi_document(*hub.worker_types(), config, json_.lossless_types())),
-        access_(config, subscriptions_, std::move(files.tokens), hub.log()),
+        access_(config, hub.durable_subscriptions(), std::move(files.tokens), hub.log()),
         concerns_(hub.log()),
         redactor_(hub.log()),
         certificate_(std::move(files.certificate)),
@@ -149,7 +148,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (message->verb == "publish") {
       if (auto refused = access_.authorize_publication(*exchange, message->id, message->message))
         return refused;
-      publish(hub_, json_, redactor_, subscriptions_, *message, exchange);
+      publish(hub_, json_, redactor_, *hub_.durable_subscriptions(), *message, exchange);
       return std::nullopt;
     }
     const auto check = [&](const Principal& who, const Token& /*token*/) {
@@ -184,7 +183,6 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   Hub::Impl& hub_;
   const std::string url_;
   const std::chrono::milliseconds stream_age_;
-  const Subscriptions subscriptions_;
   JsonMapping json_;
   const std::string openapi_;
   Access access_;

@@ -40,7 +40,7 @@ struct HookChoice {
 };
 
 /// A section [subscription.NAME], for one of its messages. The publisher's node also sends each matching
-/// publication to a durable entity or child. Every node needs the same subscriptions.
+/// publication to a durable entity or child. All nodes with a store apply it.
 struct DurableSubscription {
   std::string name{};     ///< for errors and tools; may be empty
   std::string topic{};    ///< a pattern, in which one token may be `{key}`; as the last it takes the rest
@@ -63,7 +63,7 @@ struct HubConfig {
   using ms = std::chrono::milliseconds;
 
   std::string hub_id = "default";  ///< nodes with the same hub_id form the cluster
-  std::string name{};              ///< this node's name, unique in the cluster; empty: host name and pid
+  std::string name{};              ///< this node's name, unique in the cluster; empty: from its address
   std::string listen{};  ///< ROUTER bind address, tcp://HOST:PORT, port 0 picks one; empty: no network until
                          ///< promote()
   std::string pub_listen{};     ///< PUB bind address; empty: the host of `listen`, a free port
@@ -93,6 +93,7 @@ struct HubConfig {
   ms deadlock_recovery_timeout{60'000};  ///< a lock held longer is freed and reported
   ms purge_interval{15'000};    ///< members that left or died are forgotten when nothing refers to them
   ms migration_timeout{5'000};  ///< one move; after it the next pass tries again
+  ms takeover_delay{0};         ///< the children of a lost node wait so long for its restart
   std::uint32_t max_concurrent_moves = 2'000;  ///< moves under way to one target
   std::uint32_t spec_copies = 2;               ///< other nodes that confirm a start or stop (all, if fewer)
 

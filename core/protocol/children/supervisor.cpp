@@ -98,6 +98,9 @@ void Supervisor::launch(LocalChild& child, StartReason reason) {
   if (const auto next = next_states_.find(child.uid); next != next_states_.end()) {
     start.state = next->second.bytes;
     start.keep_state = next->second.reader == NextState::Reader::keeper;
+    child.worked_since = next->second.is_unused ? kNever : Time::zero();
+  } else {
+    child.worked_since = kNever;
   }
   const auto& kind = *child.spec->spec.kind;
   start.hosted = child.hosted = kind.hosted || isolated_.contains(kind.type);
@@ -226,7 +229,8 @@ void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
   } else if (child.durable()) {  // promoted
     launch(child, child.reason == RunReason::move ? StartReason::move : StartReason::takeover);
   } else {
-    if (!next_states_.contains(child.uid)) set_next_state(child.uid, {down.state});
+    if (!next_states_.contains(child.uid))
+      set_next_state(child.uid, {.bytes = down.state, .is_unused = !child.has_worked()});
     relaunch(child);
   }
   if (!down.leftovers.empty()) events_.on_undelivered(std::move(down.leftovers), id);
@@ -280,6 +284,20 @@ void Supervisor::on(const event::WorkerUp& up) {
   const auto uid = child.uid;
   events_.on_running(child);
   if (auto* still = isolated_.empty() ? nullptr : find(uid)) move_to_host(*still);
+}
+
+void Supervisor::on(const event::WorkerUsed& used) {
+  if (auto* child = running_as(used.serial)) child->worked_since = std::min(child->worked_since, ctx_.now);
+}
+
+/// A frozen worker gets its generation when it is thawed.
+void Supervisor::raise_epoch(LocalChild& child, std::uint64_t epoch) {
+  const auto* row = registry_.find(child.uid)->entry_of(ctx_.self());
+  PH_CHECK(epoch > child.epoch && row != nullptr);
+  child.epoch = epoch;
+  if (child.state == LocalState::running || child.state == LocalState::starting)
+    ctx_.emit(effect::SetRole{child.serial, child.generation(ctx_.self()), child.role, false});
+  write_row(child, row->state);
 }
 
 void Supervisor::tell_role(const LocalChild& child, Role role) {

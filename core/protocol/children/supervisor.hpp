@@ -45,6 +45,7 @@ struct LocalChild {
   SpecPtr spec{};
   std::uint64_t serial = 0;
   std::uint64_t epoch = 0;
+  Time worked_since = kNever;  ///< zero: its state has come with work; kNever: it is unused
   Role role = Role::active;
   LocalState state = LocalState::starting;
   StopReason stop_reason = StopReason::user;
@@ -66,6 +67,7 @@ struct LocalChild {
 
   Generation generation(NodeId node) const { return {epoch, restarts, node}; }
   bool durable() const { return spec->spec.kind->durable; }
+  bool has_worked() const { return worked_since != kNever; }
   bool is_entity() const { return spec->spec.kind->entity; }
   /// It only reads what another instance has saved.
   bool follows() const { return role == Role::passive && durable(); }
@@ -84,6 +86,7 @@ struct NextState {
   };
   std::shared_ptr<const Bytes> bytes{};  ///< null: it starts from its args
   Reader reader = Reader::worker;
+  bool is_unused = false;  ///< no worker has worked with it
 };
 
 /// What a worker does about new messages and its open handlers while it waits to be frozen.
@@ -149,8 +152,8 @@ class Supervisor {
   /// call and no suspended handler. Each call is one attempt, and on_restless() follows one that fails. After
   /// max_move_delay, or just before its node exits, it stops all the same unless `patient`.
   void stop_at_rest(const Uid& uid, bool patient);
-  /// The node's drain_timeout begins now.
-  void on_exiting();
+  /// The node's drain_timeout ends then.
+  void on_exiting(Time at);
   /// Without the store, handlers may never end, while another node could run their worker.
   void set_store_lost(bool lost);
   /// Its first start here goes on with this.
@@ -177,6 +180,8 @@ class Supervisor {
   /// Of an active one that runs: its row says passive once its worker knows. A durable one stops, when all is
   /// saved.
   void demote(LocalChild& child);
+  /// It goes on as it is, and outranks a copy on another node from now on.
+  void raise_epoch(LocalChild& child, std::uint64_t epoch);
 
   // -- a move with the state (handover.hpp)
   void freeze(const LocalChild& child, bool save, Urgency urgency) {
@@ -217,6 +222,7 @@ class Supervisor {
   bool is_prepared(const Uid& uid) const;
 
   void on(const event::WorkerUp& up);
+  void on(const event::WorkerUsed& used);
   void on(event::WorkerFrozen& frozen);
   void on(const event::WorkerPrepared& prepared);
   void on(const event::RoleTaken& taken);

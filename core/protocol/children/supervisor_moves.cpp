@@ -105,8 +105,8 @@ void Supervisor::pause_resting(const LocalChild& child, std::string why) {
         std::clamp<Duration>((ctx_.now - rest.since) / 4, kShortestPhase, longest));
 }
 
-void Supervisor::on_exiting() {
-  exits_at_ = ctx_.now + ctx_.config.drain_timeout;
+void Supervisor::on_exiting(Time at) {
+  exits_at_ = at;
   hurry_rests();
 }
 
@@ -168,7 +168,8 @@ void Supervisor::retire(const Uid& uid, std::shared_ptr<const Bytes> state) {
   auto& child = *find(uid);
   PH_CHECK(child.state == LocalState::frozen && child.retirement == Retirement::none);
   child.retirement = Retirement::begun;
-  if (state != nullptr) next_states_[uid].bytes = std::move(state);
+  const auto reader = only_keeps_state(child) ? NextState::Reader::keeper : NextState::Reader::worker;
+  set_next_state(uid, {std::move(state), reader, !child.has_worked()});
   ctx_.emit(effect::StopWorker{child.serial, StopReason::move});
 }
 

@@ -60,9 +60,7 @@ bool LeaseKeeper::on(const store::KeepLease& asked, const store::KeepLease::Answ
 /// It was a member, or a member is a later incarnation of it.
 bool LeaseKeeper::is_lost(NodeId node) const {
   if (membership_.is_up(node)) return false;
-  const auto succeeds = [&](NodeId other) {
-    return other.name() == node.name() && other.incarnation() > node.incarnation();
-  };
+  const auto succeeds = [&](NodeId other) { return other.name() == node.name() && other > node; };
   const auto member = membership_.members().find(node);
   return (member != membership_.members().end() && member->second.liveness != Liveness::known) ||
          succeeds(ctx_.self()) || std::ranges::any_of(membership_.up_peers(), succeeds);

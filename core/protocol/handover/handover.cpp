@@ -132,7 +132,12 @@ Handover::Outgoing& Handover::begin(const LocalChild& local, NodeId to) {
   return fresh;
 }
 
-bool Handover::merge_into(const LocalChild& local, NodeId winner) {
+bool Handover::is_committed(const Uid& uid) const {
+  const auto found = outgoing_.find(uid);
+  return found != outgoing_.end() && found->second.phase == Phase::committed;
+}
+
+bool Handover::merge_into(const LocalChild& local, NodeId winner, const Uid& into) {
   if (local.durable()) return false;  // the store has kept the one that counts
   auto* out = outgoing(local.uid);
   if (out != nullptr && out->serial != local.serial) out = nullptr;
@@ -143,8 +148,9 @@ bool Handover::merge_into(const LocalChild& local, NodeId winner) {
     out = &begin(local, winner);
   }
   if (out->merged || !plan_.hand_over_state || out->phase == Phase::committed) return false;
-  if (out->merging && out->to == winner) return true;
+  if (out->merging && out->to == winner && out->into == into) return true;
   out->to = winner;
+  out->into = into;
   out->merging = true;
   out->sent = 0;
   out->all_sent = false;
@@ -266,6 +272,7 @@ void Handover::thaw(LocalChild& local, std::uint64_t epoch) {
 }
 
 void Handover::send_state(const Uid& uid, Outgoing& out) {
+  if (out.to == ctx_.self()) return merge_here(uid, out);
   if (std::exchange(out.queued, true)) return;
   sending_.push_back(uid);
 }
@@ -284,9 +291,11 @@ bool Handover::send_pieces(const Uid& uid, Outgoing& out, std::uint64_t& budget)
     piece.offset = out.sent;
     piece.piece = out.state->substr(out.sent, size);
     piece.merge = out.merging;
+    piece.into = out.into;
     if (const auto* local = supervisor_.find(uid)) {
       piece.epoch = local->epoch;
       piece.restarts = local->restarts;
+      piece.is_unused = !local->has_worked();
     }
     if (!links_.send(out.to, Lane::data, piece, Sending::in_flow(uid.hash()))) return false;
     budget -= size;

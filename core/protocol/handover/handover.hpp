@@ -75,8 +75,11 @@ class Handover {
   enum class Fate : std::uint8_t { wait, taken, back };
   Fate fate(const Child& child, bool beaten, bool goes_on);
   void step_back(LocalChild& local);
-  /// It lost against the instance on `winner`, which gets its state, once. False: it may end.
-  bool merge_into(const LocalChild& local, NodeId winner);
+  /// It lost against the instance on `winner`, which gets its state, once. `into`: that is another start of
+  /// its id. False: it may end.
+  bool merge_into(const LocalChild& local, NodeId winner, const Uid& into);
+  /// Its target was told to run it.
+  bool is_committed(const Uid& uid) const;
   NodeId goes_to(const Uid& uid) const;
   /// Of a frozen child that `winner` runs under a higher generation: not because it was handed over.
   bool is_lost(const Uid& uid, NodeId winner) const;
@@ -141,6 +144,7 @@ class Handover {
   };
   struct Outgoing {
     NodeId to{};
+    Uid into{};  ///< as in HandoverState
     std::uint64_t serial = 0;
     std::uint64_t attempt = 0;
     Phase phase = Phase::freezing;
@@ -166,6 +170,7 @@ class Handover {
     std::uint64_t attempt = 0;
     Phase phase = Phase::arriving;
     bool has_state = false;
+    bool is_unused = false;
     std::shared_ptr<Bytes> state{};  ///< until the worker has it
     NextState::Reader reader = NextState::Reader::worker;
     std::string why{};  ///< no worker reads it
@@ -179,6 +184,8 @@ class Handover {
   Outgoing& begin(const LocalChild& local, NodeId to);
   bool can_give(const LocalChild& local) const;
   void on_merge(NodeId from, HandoverState& m);
+  bool takes_merge(const LocalChild* local) const;
+  void merge_here(const Uid& uid, Outgoing& out);
   Outgoing* outgoing(const Uid& uid);
   Incoming* incoming(const Uid& uid);
   Duration patience(const LocalChild& local, NodeId to) const;

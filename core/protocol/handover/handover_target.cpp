@@ -25,19 +25,36 @@ bool Handover::is_given_up(const Incoming& in) const {
   return in.phase == Phase::here && membership_.is_up(in.from) && ctx_.now >= in.since + plan_.timeout;
 }
 
-/// A state is merged once, by the generation it comes from, and never into a worker that is about to leave.
+/// A state is never merged into a worker that is about to leave.
+bool Handover::takes_merge(const LocalChild* local) const {
+  return local != nullptr && !local->only_prepared && !outgoing_.contains(local->uid) &&
+         (local->state == LocalState::running || local->state == LocalState::starting);
+}
+
+/// Both starts of an id run on this node.
+void Handover::merge_here(const Uid& uid, Outgoing& out) {
+  auto* winner = supervisor_.find(out.into);
+  if (out.merged || winner == nullptr || (!takes_merge(winner) && winner->state != LocalState::failed))
+    return;
+  if (out.has_state && takes_merge(winner)) {
+    ctx_.emit(effect::MergeState{winner->serial, supervisor_.find(uid)->generation(ctx_.self()), out.state});
+    winner->worked_since = Time::zero();
+  }
+  out.merged = true;
+  touch(uid);
+}
+
+/// A state is merged once, by the generation it comes from.
 void Handover::on_merge(NodeId from, HandoverState& m) {
-  const auto* local = supervisor_.find(m.uid);
-  const bool runs = local != nullptr && !local->only_prepared &&
-                    (local->state == LocalState::running || local->state == LocalState::starting);
+  auto* local = supervisor_.find(m.into ? m.into : m.uid);
   const Generation loser{m.epoch, m.restarts, from};
   if (local != nullptr &&
       local->state == LocalState::failed) {  // so has the child, and the other one need not wait
     links_.send(from, Lane::control, HandoverReady{m.uid, m.attempt, local->epoch});
     return;
   }
-  if (!runs || outgoing(m.uid) != nullptr || !(loser < local->generation(ctx_.self()))) return;
-  auto& merged = merged_[m.uid];
+  if (!takes_merge(local) || (!m.into && !(loser < local->generation(ctx_.self())))) return;
+  auto& merged = merged_[local->uid];
   if (!merged.contains(loser) || mutated(Mutation::merges_twice)) {
     auto& arriving = merging_[{m.uid, from}];
     if (m.offset == 0) arriving = {m.attempt, {}};
@@ -50,6 +67,7 @@ void Handover::on_merge(NodeId from, HandoverState& m) {
     merging_.erase({m.uid, from});
     merged.insert(loser);
     if (m.has_state) ctx_.emit(effect::MergeState{local->serial, loser, std::move(state)});
+    if (m.has_state && !m.is_unused) local->worked_since = Time::zero();
   }
   links_.send(from, Lane::control, HandoverReady{m.uid, m.attempt, local->epoch});
 }
@@ -98,6 +116,7 @@ void Handover::on(NodeId from, HandoverState& m) {
     in->source = source;
     in->attempt = m.attempt;
     in->has_state = m.has_state;
+    in->is_unused = m.is_unused;
     in->state = std::make_shared<Bytes>();
     in->since = ctx_.now;
   }
@@ -123,7 +142,7 @@ bool Handover::prepare(const Child& child, std::uint64_t epoch, Role role) {
   in->phase = Phase::preparing;
   in->epoch = epoch;
   const bool with_state = in->has_state && !mutated(Mutation::activates_without_state);
-  NextState state{with_state ? in->state : nullptr, in->reader};
+  NextState state{with_state ? in->state : nullptr, in->reader, in->is_unused};
   auto* local = supervisor_.find(child.uid);
   if (local == nullptr) {
     events_.on_preparing(child.uid, in->from);

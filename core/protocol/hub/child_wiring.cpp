@@ -44,7 +44,7 @@ void ChildWiring::on_child_changed(Child& child) {
       local != nullptr && (hub_.supervisor.is_prepared(child.uid) ||
                            (local->unseen && local->state == LocalState::starting && !local->is_entity()))) {
     hub_.durables.erasures().erases_first(*local);  // so that the store refuses what on_stop sends
-    hub_.supervisor.stop(child.uid, StopReason::user);
+    hub_.supervisor.stop(child.uid, hub_.placement.stop_reason(child.uid));
   }
   hub_.registry_sync.saver().on_child_changed(child);
   hub_.quarantine.on_child_changed(child);
@@ -100,8 +100,10 @@ void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage>
   if (durable || child.stop_reason == StopReason::conflict)
     std::erase_if(leftovers, [](const PostedMessage& message) { return message.topic() != nullptr; });
   if (leftovers.empty()) return;
-  const bool has_heir = child.is_entity() || (durable && hub_.statics.is_wanted(child.spec->spec.id));
-  hub_.calls.reroute(std::move(leftovers), child.spec->spec.id, removed && !has_heir);
+  const auto& id = child.spec->spec.id;
+  const bool has_heir = child.is_entity() || (durable && hub_.statics.is_wanted(id)) ||
+                        (child.stop_reason == StopReason::conflict && hub_.registry.winner(id) != nullptr);
+  hub_.calls.reroute(std::move(leftovers), id, removed && !has_heir);
 }
 
 void ChildWiring::on_undelivered(std::vector<PostedMessage> messages, const std::string& id) {

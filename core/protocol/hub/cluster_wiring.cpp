@@ -35,7 +35,7 @@ void ClusterWiring::on_member_up(NodeId node) {
   hub_.ctx.emit(effect::Subscribe{record.pub});
   hub_.registry_sync.on_member_up(node);
   hub_.quorum.on_member_up(node);
-  hub_.topics.gaps().on_member_up(node);
+  hub_.topics.subscriptions().on_member_up(node);
   hub_.activations.leases().on_member_up(node);
   if (hub_.durables.feed().has_store()) hub_.ctx.emit(effect::MemberOffers{node, record.types});
   hub_.own.settlement.note_change();
@@ -64,6 +64,17 @@ void ClusterWiring::on_member_gone(NodeId node, bool left) {
   hub_.registry.touch_rows(node);
 }
 
+void ClusterWiring::on_given_up(NodeId node) {
+  hub_.ctx.housekeeping.request();
+  hub_.own.settlement.note_change();
+  hub_.statics.look_again();
+  hub_.topics.sender().purge();
+  hub_.topics.subscriptions().look_again();
+  hub_.followers.on_left(node);
+  hub_.placement.recheck();
+  hub_.quorum.check();
+}
+
 void ClusterWiring::on_view_changed() {
   hub_.own.settlement.note_change();
   hub_.statics.look_again();
@@ -89,8 +100,9 @@ void ClusterWiring::on_quorum(bool has) {
     if (had)
       hub_.ctx.log(LogPart::quorum, LogLevel::error, "quorum lost: all children on this node stop");
     else
-      hub_.ctx.log(LogPart::quorum, LogLevel::warn,
-                   "no quorum yet: this node runs no workers until it has a quorum");
+      hub_.ctx.log(
+          LogPart::quorum, LogLevel::warn,
+          "no quorum yet: this node runs no workers until it has a quorum" + hub_.quorum.absent_text());
     hub_.own.commands.lock(Commands::Holder::quorum, "no quorum");
     if (had) hub_.ctx.hook(hook::QuorumLost{std::move(members)});
     hub_.own.commands.refuse_without_quorum();

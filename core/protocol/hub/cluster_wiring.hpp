@@ -52,6 +52,7 @@ class ClusterWiring final : public ClusterEvents {
   // -- MembershipEvents
   void on_member_up(NodeId node) override;
   void on_member_gone(NodeId node, bool left) override;
+  void on_given_up(NodeId node) override;
   void on_suspicion() override {
     hub_.ctx.housekeeping.request();  // any frame can end a suspicion
     hub_.own.settlement.note_change();
@@ -59,6 +60,7 @@ class ClusterWiring final : public ClusterEvents {
   }
   void on_status(NodeId node, MemberStatus status) override {
     if (node == hub_.ctx.self()) hub_.requests.stopping().on_joined();
+    hub_.topics.subscriptions().look_again();
     hub_.registry_sync.continue_restoring();
     hub_.own.redistribution.note_cause(node, status != MemberStatus::leaving);
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/api/longest_leave.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -33,7 +34,9 @@ void Departure::on(const event::LeaveCluster& e) {
   token_ = e.token;
   placement_.facts().keep_without_heir(false);
   until_ = ctx_.now + ctx_.config.drain_timeout;
-  supervisor_.on_exiting();
+  latest_ = ctx_.now + longest_leave(ctx_.config);
+  supervisor_.on_exiting(until_);
+  topics_.subscriptions().on_exiting();
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
            "leaving: handing over " + std::to_string(supervisor_.count()) + " children");
@@ -66,6 +69,7 @@ void Departure::check() {
     if (must_join_first()) return;
     membership_.set_status(MemberStatus::leaving);
   }
+  await_verdict();
   const bool late = ctx_.now >= until_;
   if (!said_) {
     if (supervisor_.count() == 0 && calls_.held() != 0 && nobody_stays())
@@ -74,6 +78,15 @@ void Departure::check() {
     return;
   }
   if (late || (links_.all_idle() && supervisor_.count() == 0)) end();
+}
+
+/// No child moves while a member is silent. So half of drain_timeout is kept until that member is back, or
+/// down.
+void Departure::await_verdict() {
+  const auto needed = std::min(latest_, ctx_.now + Duration(ctx_.config.drain_timeout) / 2);
+  if (said_ || rest_ends_ || needed <= until_ || supervisor_.count() == 0 || membership_.agreed()) return;
+  until_ = std::min(latest_, needed + kLastWait);
+  supervisor_.on_exiting(until_);
 }
 
 bool Departure::nobody_stays() const {
@@ -137,7 +150,8 @@ bool Departure::said_farewell() {
   const bool answered = rest_ends_ || calls_.open_calls().size() == 0 || membership_.up_peers().empty();
   const bool has_sent_all = links_.data_idle() && !topics_.sender().has_unsent() &&
                             !topics_.sender().owes_strangers() && !topics_.workers().has_places_to_tell() &&
-                            !topics_.workers().has_unsent_places();
+                            !topics_.workers().has_unsent_places() &&
+                            topics_.subscriptions().has_stored_leave();
   return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
 }

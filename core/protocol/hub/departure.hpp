@@ -42,6 +42,7 @@ class Departure {
  private:
   bool must_join_first() const;
   bool nobody_stays() const;
+  void await_verdict();
   bool is_ready();
   bool has_stored_sends();
   bool has_passed_events();
@@ -66,6 +67,7 @@ class Departure {
   Time last_event_{kNever};
   std::optional<Token> token_{};
   Time until_{kNever};
+  Time latest_{kNever};           ///< to which a silent member can put that off
   bool rest_ends_ = false;        ///< drain_timeout has passed
   Result<void> left_as_{};        ///< what leaving came to
   std::set<NodeId> farewells_{};  ///< that have not been answered

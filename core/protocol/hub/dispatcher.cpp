@@ -32,9 +32,11 @@ void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
   } else if constexpr (IsOneOf<R, store::Read>) {
     hub.followers.on_read(request, answer);
   } else if constexpr (IsOneOf<R, store::ReadNotes>) {
-    hub.quarantine.on_read(answer.notes);
+    request.prefix == kSubscriptionNote ? hub.topics.subscriptions().on_read(answer.notes)
+                                        : hub.quarantine.on_read(answer.notes);
   } else if constexpr (IsOneOf<R, store::PutNote>) {
-    hub.quorum.on_stored(request, answer);
+    request.name == kSubscriptionNote ? hub.topics.subscriptions().on_stored(request, answer)
+                                      : hub.quorum.on_stored(request, answer);
   } else if constexpr (IsOneOf<R, store::Query>) {
     hub.calls.queries().on(request, answer);
   } else if constexpr (IsOneOf<R, store::Release>) {

@@ -66,6 +66,7 @@ class Dispatcher {
     hub_.supervisor.on(e);
     hub_.topics.workers().on_worker_up(e.serial);
   }
+  void on(event::WorkerUsed& e) { hub_.supervisor.on(e); }
   void on(event::RoleTaken& e) { hub_.supervisor.on(e); }
   void on(event::WorkerFrozen& e);
   void on(event::MoveConsent& e) { hub_.placement.on(e); }
@@ -113,6 +114,8 @@ class Dispatcher {
   void on(NodeId from, Reserve& m) { hub_.placement.on(from, m); }
   void on(NodeId from, ReserveReply& m) { hub_.placement.on(from, m); }
   void on(NodeId from, MoveRequest& m) { hub_.placement.on(from, m); }
+  void on(NodeId from, CopyClaims& m) { hub_.placement.on(from, m); }
+  void on(NodeId from, CopyVerdicts& m) { hub_.placement.on(from, m); }
   void on(NodeId, StartFailed& m);
   void on(NodeId from, CallRequest& m) { hub_.calls.on(from, std::move(m)); }
   void on(NodeId from, CallReply& m) { hub_.calls.on(from, std::move(m)); }

@@ -32,12 +32,14 @@ bool restart_here(Parts& hub, const std::string& id, Token token) {
   return true;
 }
 
-/// Only the strategy knows whether this node hands states over.
-Identity with_handover_offer(Identity identity, const StrategySet& strategies) {
-  if (identity.types && strategies.migration->plan().hand_over_state) {
-    const auto offer = hash64(kHandoverOffer);
-    identity.types->insert(std::ranges::upper_bound(*identity.types, offer), offer);
-  }
+/// Adds the offers that depend on more than the node's types.
+Identity with_offers(Identity identity, const StrategySet& strategies) {
+  const auto offer = [&](std::string_view name) {
+    if (auto& types = identity.types)
+      types->insert(std::ranges::upper_bound(*types, hash64(name)), hash64(name));
+  };
+  if (strategies.migration->plan().hand_over_state) offer(kHandoverOffer);
+  if (identity.subscription_note) offer(kSubscriptionNoteOffer);
   return identity;
 }
 
@@ -45,7 +47,7 @@ Identity with_handover_offer(Identity identity, const StrategySet& strategies) {
 
 Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents& cluster,
              ChildEvents& children)
-    : ctx(with_handover_offer(std::move(identity), set), std::move(config)),
+    : ctx(with_offers(std::move(identity), set), std::move(config)),
       strategies(std::move(set)),
       registry(children, ctx.self(), shared_standings(ctx.identity.pools)),
       links(ctx, cluster, cluster_wide_options(ctx.config)),
@@ -73,7 +75,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       calls(ctx, registry, links, membership, supervisor, placement, durables.feed(), activations),
       data_path(ctx, links, calls),
       store_poll(ctx, registry, membership, placement, durables.feed(), activations, calls),
-      topics(ctx, links, membership, supervisor, calls, placement.facts().partitions()),
+      topics(ctx, links, membership, supervisor, calls),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),
       families(ctx, registry, requests, durables.feed()),

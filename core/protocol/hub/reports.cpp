@@ -164,7 +164,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.durables.feed().list(out->concerns);
   hub.activations.list(out->concerns);
   hub.store_poll.list(out->concerns);
-  hub.topics.gaps().list(out->concerns);
+  hub.topics.subscriptions().list(out->concerns);
   out->entities = report_entities(hub);
   hub.statics.list(out->concerns);
   hub.families.list(out->concerns);

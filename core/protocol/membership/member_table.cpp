@@ -22,7 +22,9 @@ Member& MemberTable::learn(const MemberRecord& record) {
   auto [it, fresh] = members_.try_emplace(record.id);
   auto& m = it->second;
   by_hash_[record.id.hash()] = record.id;
+  const auto has_default_name = m.record.has_default_name;  // ROLLS_WITH_0_5: it forwards records without
   if (fresh || record.status_version >= m.record.status_version) m.record = record;
+  if (has_default_name) m.record.has_default_name = has_default_name;
   return m;
 }
 
@@ -58,13 +60,16 @@ bool MemberTable::has_left(NodeId node) const {
   if (node == ctx_.self()) return false;
   const auto* member = find(node);
   if (member != nullptr && member->liveness == Liveness::left) return true;
-  if (node.name() == ctx_.self().name()) return node.incarnation() < ctx_.self().incarnation();
-  return superseded(node);
+  return node.name() == ctx_.self().name() || superseded(node);
 }
 
 bool MemberTable::superseded(NodeId node) const {
-  auto next = members_.upper_bound(node);
-  return next != members_.end() && next->first.name() == node.name();
+  if (const auto* member = find(node); member != nullptr && (member->is_outlived || protocol::is_up(*member)))
+    return member->is_outlived;
+  for (auto next = members_.upper_bound(node); next != members_.end() && next->first.name() == node.name();
+       ++next)
+    if (!next->second.is_outlived) return true;
+  return false;
 }
 
 const Member* MemberTable::up_life_of(NodeId node) const {

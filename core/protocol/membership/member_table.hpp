@@ -28,15 +28,16 @@ struct Member {
   Time probe_due{};      ///< while suspect: the next probes
   Time up_since{};
   Time down_since{};
-  bool refused = false;     ///< the suspicion began with a refused connection
-  bool indirect = false;    ///< suspect here, but others reach it: its session is relayed
-  NodeId told_by{};         ///< who last reported that it is up
-  Heartbeat last{};         ///< its newest announcement
-  bool announced = false;   ///< `last` is from the current session
-  bool asks = false;        ///< came by a configured address: it wants to know who else there is
-  bool forgotten = false;   ///< while it is down: an operator says that it does not come back
-  bool accused = false;     ///< suspect only by another node's report, which the others have received too
-  std::uint64_t share = 0;  ///< what it adds to the digest of the view; 0: not in it
+  std::uint32_t own_side = 1;  ///< how many nodes this one was with, itself included, before it met that one
+  bool refused = false;        ///< the suspicion began with a refused connection
+  bool indirect = false;       ///< suspect here, but others reach it: its session is relayed
+  NodeId told_by{};            ///< who last reported that it is up
+  Heartbeat last{};            ///< its newest announcement
+  bool announced = false;      ///< `last` is from the current session
+  bool asks = false;           ///< came by a configured address: it wants to know who else there is
+  bool is_outlived = false;    ///< another incarnation of its name has come up since
+  bool accused = false;        ///< suspect only by another node's report, which the others have received too
+  std::uint64_t share = 0;     ///< what it adds to the digest of the view; 0: not in it
   std::optional<std::uint64_t> counted_view{};  ///< as in AgreedView::views_
   std::vector<std::uint64_t> declares{};        ///< sent beside the record, because there are many
   bool declares_more = false;                   ///< the rest of those is on its way
@@ -60,6 +61,7 @@ class MembershipEvents {
   virtual ~MembershipEvents() = default;
   virtual void on_member_up(NodeId node) = 0;
   virtual void on_member_gone(NodeId node, bool left) = 0;  ///< down or left
+  virtual void on_given_up(NodeId node) = 0;                ///< it is expected no more; it may be no member
   virtual void on_suspicion() = 0;                          ///< a member became suspect, or is none any more
   /// A member, perhaps this node, is synced or leaves; the change of the view follows.
   virtual void on_status(NodeId node, MemberStatus status) = 0;
@@ -90,7 +92,8 @@ class MemberTable {
   bool is_up(NodeId node) const;  ///< in the view (self included)
   bool has_left(NodeId node) const;
   bool said_leave(NodeId node) const;
-  bool superseded(NodeId node) const;  ///< a later life of its name is known
+  /// A later incarnation of its name is known. After a clock has gone back, that one has a lower number.
+  bool superseded(NodeId node) const;
   /// The life of this name that is up, if any.
   const Member* up_life_of(NodeId node) const;
   /// A member of the view can be reached there; none: no node.

@@ -45,6 +45,7 @@ Membership::Membership(Context& context, Links& links, MembershipEvents& events)
   self_.zone = ctx_.config.zone;
   self_.roles = ctx_.config.roles;
   self_.types = ctx_.identity.types;
+  self_.has_default_name = ctx_.identity.has_default_name;
   self_.status_version = 1;
   self_.options = hash64(cluster_wide_options(ctx_.config));
 }
@@ -60,20 +61,52 @@ void Membership::start() {
   check_joined();
 }
 
-/// Earlier lives of a name are over once a later one is up.
-void Membership::end_earlier_lives(NodeId node) {
+/// Earlier incarnations of a name are over once a later one is up. One with a higher number has ended before
+/// its clock went back, or is a second process of that name, which may still introduce itself.
+void Membership::end_other_lives(NodeId node) {
   const auto now = members_.all().find(node);
+  for (auto it = std::next(now); it != members_.all().end() && it->first.name() == node.name(); ++it) {
+    auto& [id, m] = *it;
+    m.is_outlived = true;
+    if (m.record.pub != now->second.record.pub && !publishes(m.record.pub))
+      ctx_.emit(effect::Unsubscribe{m.record.pub});
+    links_.close(id);
+  }
   for (auto it = now; it != members_.all().begin() && std::prev(it)->first.name() == node.name();) {
     auto& [id, m] = *--it;
+    if (m.liveness != Liveness::down) m.down_since = ctx_.now;
     m.liveness = Liveness::left;
+    m.is_outlived = true;
     // A life that comes back at the same address is subscribed to already.
     if (m.record.pub != now->second.record.pub && !publishes(m.record.pub))
       ctx_.emit(effect::Unsubscribe{m.record.pub});
-    m.down_since = ctx_.now;
     ++changes_;
     view_.count(m);
     suspicions_.watch_no_more(id);
     links_.close(id);
+  }
+}
+
+void Membership::supersede_at_addresses() {
+  for (const auto node : absences_.find_superseded())
+    if (absences_.give_up(node))
+      ctx_.log(LogPart::membership, LogLevel::info,
+               "node " + node.str() + " is gone: it had a default name, and another node has its address");
+}
+
+void Membership::report_given_up() {
+  for (const auto node : absences_.take_gone()) {
+    const auto* member = members_.find(node);
+    // A node that has joined since may never have met it.
+    for (const auto peer : member != nullptr ? up_peers() : std::vector<NodeId>())
+      if (members().at(peer).up_since + ctx_.config.join_timeout > member->down_since)
+        links_.send(peer, Lane::control, Members{.gone = {node}});
+    if (member != nullptr && member->liveness == Liveness::down) {
+      links_.close(node);
+      if (!publishes(member->record.pub)) ctx_.emit(effect::Unsubscribe{member->record.pub});
+    }
+    ++changes_;
+    events_.on_given_up(node);
   }
 }
 
@@ -120,9 +153,9 @@ std::vector<NodeInfo> Membership::infos() const {
     NodeState state = NodeState::up;
     if (m.liveness == Liveness::known) continue;
     // One life of a name: the one that is up, else the latest.
-    if (!is_up(id) && (members_.superseded(id) || members_.up_life_of(id) != nullptr)) continue;
+    if (!is_up(id) && (absences_.is_unlisted(id) || members_.up_life_of(id) != nullptr)) continue;
     if (m.liveness == Liveness::down) state = NodeState::down;
-    if (m.liveness == Liveness::left || m.forgotten) state = NodeState::left;
+    if (m.liveness == Liveness::left || absences_.is_gone(id)) state = NodeState::left;
     if (m.liveness == Liveness::up && m.record.status == MemberStatus::joining) state = NodeState::joining;
     if (m.liveness == Liveness::up && m.record.status == MemberStatus::leaving) state = NodeState::leaving;
     if (m.liveness == Liveness::suspect) state = m.indirect ? NodeState::indirect : NodeState::suspect;
@@ -143,6 +176,12 @@ Refusal Membership::refusal(NodeId to, std::string why) const {
   r.to = to;
   r.from = ctx_.self();
   r.why = std::move(why);
+  return r;
+}
+
+Refusal Membership::outlived_by(NodeId newer, NodeId to) const {
+  auto r = refusal(to, "a newer incarnation of '" + std::string(to.name()) + "' is a member");
+  r.highest_incarnation = newer.incarnation();
   return r;
 }
 
@@ -167,13 +206,10 @@ LinkEvents::Admission Membership::on_hello(const Hello& h) {
     return out;
   }
   const auto* old = members_.up_life_of(id);
-  if (old != nullptr && old->record.id.incarnation() > id.incarnation()) {
-    out.refusal = refusal(id, "a newer incarnation of '" + std::string(id.name()) + "' is a member");
-    out.refusal->highest_incarnation = old->record.id.incarnation();
-    return out;
+  if (const auto* known = members_.find(id); known != nullptr && known->liveness == Liveness::left) {
+    if (old != nullptr && old->record.id > id) out.refusal = outlived_by(old->record.id, id);
+    return out;  // or it said goodbye: a late hello
   }
-  const auto* known = members_.find(id);
-  if (known != nullptr && known->liveness == Liveness::left) return out;  // it said goodbye: a late hello
   if (old != nullptr && old->record.id != id) return challenge(*old, h);
   learn(h.self);
   refresh_digest();  // a later hello of a member may bring a new status
@@ -190,6 +226,7 @@ LinkEvents::Admission Membership::challenge(const Member& old, const Hello& h) {
   auto& challenge = challengers_[old.record.id];
   if (challenge.newcomer == id && challenge.answered) {
     challengers_.erase(old.record.id);
+    if (old.record.id > id) return out.refusal = outlived_by(old.record.id, id), out;
     out.refusal = refusal(
         id, "the name '" + std::string(id.name()) + "' is taken by a running node at " + old.record.router);
     ctx_.log(LogPart::membership, LogLevel::error,
@@ -223,6 +260,8 @@ void Membership::on_session_up(NodeId node) {
   auto* m = members_.find(node);
   if (m == nullptr) return;
   m->last_heard = ctx_.now;
+  if (agreed()) agreed_size_ = static_cast<std::uint32_t>(up_count());
+  m->own_side = is_up(*m) ? 1 : agreed_size_;  // only the others have noticed a pause of this node
   if (m->liveness != Liveness::up) make_up(*m);
   seeds_.let_in(node);
   suspicions_.watch_no_more(node);
@@ -250,6 +289,7 @@ void Membership::tell_members(NodeId peer) {
     if (id == peer) continue;
     if (is_up(other)) news.up.push_back(other.record);
     if (other.liveness == Liveness::left) news.left.push_back(id);
+    if (absences_.is_gone(id) && !members_.superseded(id)) news.gone.push_back(id);
   }
   links_.send(peer, Lane::control, news);
 }
@@ -263,14 +303,18 @@ void Membership::make_up(Member& m) {
   if (!returning) ctx_.hook(hook::PreClusterJoin{id});
   m.liveness = Liveness::up;
   m.last_heard = ctx_.now;
-  m.refused = m.indirect = m.accused = m.forgotten = false;
+  m.refused = m.indirect = m.accused = m.is_outlived = false;
   if (!returning) {
     m.announced = false;
     m.up_since = ctx_.now;
     if (!ctx_.gossips()) suspicions_.note_due(ctx_.now + ctx_.config.suspect_after);
   }
   view_.count(m);
-  end_earlier_lives(id);
+  for (const auto other : absences_.expected(id.name()))
+    absences_.on_up(other);  // also one with a higher number
+  absences_.on_up(id);
+  end_other_lives(id);
+  supersede_at_addresses();
   events_.on_member_up(id);
   refresh_digest();
   if (!returning) {
@@ -291,6 +335,8 @@ void Membership::on_gone(Member& m, bool left, const std::string& why) {
   m.announced = m.indirect = false;
   suspicions_.watch_no_more(id);
   m.told_by = {};
+  expect(id, left);
+  supersede_at_addresses();
   if (left) {
     links_.close(id);
   } else {
@@ -351,12 +397,9 @@ void Membership::say_leave(std::uint64_t table_version) {
 
 Result<void> Membership::forget(std::string_view name) {
   const auto node = "node '" + std::string(name) + "'";
-  std::vector<NodeId> lost;
-  for (const auto& [id, m] : members()) {
-    if (id.name() != name) continue;
-    if (is_up(m)) return {ErrorCode::invalid, node + " is up: only a node that is down can be forgotten"};
-    if ((m.liveness == Liveness::down || said_leave(id)) && !m.forgotten) lost.push_back(id);
-  }
+  if (std::ranges::count(up_peers(), name, &NodeId::name) != 0)
+    return {ErrorCode::invalid, node + " is up: only a node that is down can be forgotten"};
+  const auto lost = absences_.expected(name);
   if (lost.empty()) return {ErrorCode::invalid, "no " + node + " is down"};
   for (const auto id : lost) {
     const MemberNews news{id, Verdict::forgotten, 0};
@@ -380,7 +423,7 @@ void Membership::discover() {
   PH_CHECK_COSTLY(has_unique_names(up_peers()));
   search_.try_seeds();
   for (const auto& [id, m] : members()) {
-    if (!(m.liveness == Liveness::down || m.liveness == Liveness::known) || has_left(id)) continue;
+    if (!(m.liveness == Liveness::down || m.liveness == Liveness::known) || absences_.is_gone(id)) continue;
     links_.open(id, m.record.router);
     if (is_up(m.told_by)) links_.relay_through(id, m.told_by);
   }
@@ -393,20 +436,22 @@ void Membership::tick() {
   const bool beat = ctx_.now >= heartbeat_due_;
   if (beat) {
     heartbeat_due_ = ctx_.now + ctx_.config.heartbeat_interval;
+    if (agreed()) agreed_size_ = static_cast<std::uint32_t>(up_count());
     if (ctx_.gossips())
       events_.gossip();
     else if (!self_.router.empty())
       events_.publish_heartbeat();
   }
   if (beat || ctx_.now >= suspicions_.next_deadline()) suspicions_.check();
+  report_given_up();
   check_joined();
   joins_.check();
   if (search_.take_turn()) discover();
 }
 
 Time Membership::next_deadline() const {
-  return std::min(
-      {heartbeat_due_, suspicions_.next_deadline(), search_.next_deadline(joined()), joins_.next_deadline()});
+  return std::min({heartbeat_due_, suspicions_.next_deadline(), search_.next_deadline(joined()),
+                   joins_.next_deadline(), absences_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

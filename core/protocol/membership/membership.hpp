@@ -14,6 +14,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/seeds.hpp"
+#include "core/protocol/membership/absences.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
 #include "core/protocol/membership/join_requests.hpp"
 #include "core/protocol/membership/member_table.hpp"
@@ -98,8 +99,17 @@ class Membership final : private SuspicionEvents {
   bool has_left(NodeId node) const { return members_.has_left(node); }
   /// By itself, and no later life is known.
   bool said_leave(NodeId node) const { return members_.said_leave(node); }
+  /// Whether an absent node may return.
+  const Absences& absences() const { return absences_; }
+  /// Something that is stored refers to this node, so an operator can forget it although it is no member.
+  void expect(NodeId node, bool has_left = false) {
+    has_left ? absences_.on_left(node) : absences_.expect(node);
+  }
+  /// The incarnation of this name that is up, other than this node; null: there is none.
+  const Member* up_life_of(NodeId node) const { return members_.up_life_of(node); }
   /// Drops earlier lives of names that nothing refers to any more; which they were.
   std::vector<NodeId> forget_superseded(const std::function<bool(NodeId)>& needed) {
+    if (absences_.purge()) events_.on_suspicion();  // only what is shown changes
     return members_.forget_superseded(needed);
   }
   /// The view without self, ordered.
@@ -143,7 +153,10 @@ class Membership final : private SuspicionEvents {
   };
   LinkEvents::Admission challenge(const Member& old, const Hello& hello);
   Refusal refusal(NodeId to, std::string why) const;
-  void end_earlier_lives(NodeId node);
+  Refusal outlived_by(NodeId newer, NodeId to) const;
+  void end_other_lives(NodeId node);
+  void supersede_at_addresses();
+  void report_given_up();
   void make_up(Member& member);
   void tell_members(NodeId peer);
   void refresh_digest();
@@ -156,8 +169,10 @@ class Membership final : private SuspicionEvents {
   MemberRecord self_{};
   bool has_said_leave_ = false;
   MemberTable members_;
+  Absences absences_{ctx_, members_};
   OfferTable offers_{self_, members_};
   AgreedView view_{};
+  std::uint32_t agreed_size_ = 1;  ///< of the last view that was agreed
   Suspicions suspicions_;
   Seeds seeds_{};  ///< configured, without our own address
   SeedSearch search_;

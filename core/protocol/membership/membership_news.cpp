@@ -53,15 +53,15 @@ void Membership::on(NodeId from, const MemberNews& news) {
     events_.publish_heartbeat();
     return;
   }
+  if (news.verdict == Verdict::forgotten) {
+    if (absences_.give_up(news.node))
+      ctx_.log(LogPart::membership, LogLevel::info,
+               "node " + news.node.str() + " was marked as permanently gone (hubctl forget)");
+    return report_given_up();
+  }
   auto* known = members_.find(news.node);
   if (known == nullptr) return;
   auto& m = *known;
-  if (news.verdict == Verdict::forgotten) {
-    if (is_up(m) || std::exchange(m.forgotten, true)) return;
-    ctx_.log(LogPart::membership, LogLevel::info,
-             "node " + news.node.str() + " was marked as permanently gone (hubctl forget)");
-    return events_.on_suspicion();  // only what is shown of it changes
-  }
   if (news.verdict == Verdict::left) {
     if (m.liveness != Liveness::left) on_gone(m, true, "");
     return;
@@ -80,8 +80,10 @@ void Membership::on(NodeId from, const MemberNews& news) {
 void Membership::on(NodeId from, const Members& news) {
   for (auto id : news.left) {
     auto* m = members_.find(id);
+    if (m == nullptr) absences_.on_left(id);
     if (m != nullptr && m->liveness != Liveness::left) on_gone(*m, true, "");
   }
+  for (auto id : news.gone) absences_.give_up(id);
   for (const auto& r : news.up) {
     if (r.id.name() == ctx_.self().name()) {
       if (r.id.incarnation() > ctx_.self().incarnation()) {

@@ -12,6 +12,7 @@
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
+#include "core/protocol/placement/rivals.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -150,6 +151,11 @@ Route CallRouter::route_to_child(const Child& child, std::uint32_t hops) {
   const auto* to = recipients_.active(child);
   // One that is only prepared here gets all there is when it runs, whatever the tables still say.
   if (to == nullptr || supervisor_.is_prepared(child.uid) || recipients_.starts_here(child, *to)) return {};
+  // The copy that ranks higher may be an unused one, which is about to stop.
+  if ((child.loser != kNoSlot || child.entries().size() > 1) && !child.durable() &&
+      (has_running_rival(child, registry_, membership_) ||
+       (!recipients_.prefers_local() && running_copies(child, membership_) > 1)))
+    return {};
   if (hops == 0 && !keeps_order(child, to->node)) return {};
   if (to->node != ctx_.self()) return {to->node, nullptr, child.durable()};
   const auto* local = supervisor_.find(child.uid);

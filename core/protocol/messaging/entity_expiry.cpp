@@ -15,9 +15,8 @@ EntityExpiry::EntityExpiry(Context& context, const Membership& membership, const
 NodeId EntityExpiry::member_that_differs(const std::string& type, const Pass& pass) const {
   for (const auto& [node, member] : membership_.members()) {
     const auto& types = member.record.types;
-    const bool may_return =
-        !member.forgotten && (!membership_.has_left(node) || membership_.said_leave(node));
-    if (may_return && offers(types, trait_offer(hash64(type), TypeTrait::durable_entity)) &&
+    if (!membership_.absences().is_gone(node) &&
+        offers(types, trait_offer(hash64(type), TypeTrait::durable_entity)) &&
         !offers(types, expiry_offer(type, pass.age)))
       return node;
   }

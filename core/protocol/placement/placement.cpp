@@ -25,6 +25,7 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
       moves_(context, links),
       roles_(context, membership, supervisor, handover, moves_, strategies),
       deferrals_(context),
+      conflicts_(context, registry, links, membership, supervisor, handover),
       table_check_(membership, registry_sync),
       reservations_(context, registry, links, membership, *this),
       rebalancer_(context, registry, membership, registry_sync, balancer, owners),
@@ -162,8 +163,8 @@ void Placement::flush() {
   news_.flush(ctx_);
   moves_.flush();
   reservations_.flush();
-  for (const auto& uid : table_check_.flush())
-    if (auto* child = registry_.find(uid)) enqueue(*child);
+  judge_again(conflicts_.flush());
+  judge_again(table_check_.flush());
 }
 
 void Placement::on_session_end(NodeId peer) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/protocol/placement/child_queue.hpp"
+#include "core/protocol/placement/conflicts.hpp"
 #include "core/protocol/placement/move_tracker.hpp"
 #include "core/protocol/placement/placement_facts.hpp"
 #include "core/protocol/placement/rebalancer.hpp"
@@ -32,7 +33,12 @@ class Placement final : private ReservationEvents {
   bool look();
   void on_spec_added(Child& child);
   /// Its spec is about to go.
-  void on_child_going(const Child& child) { feed(child, ChildEvent::removed); }
+  void on_child_going(const Child& child) {
+    conflicts_.on_child_going(child);
+    feed(child, ChildEvent::removed);
+  }
+  /// Why the worker of a child that is removed stops.
+  StopReason stop_reason(const Uid& uid) const { return conflicts_.stop_reason(uid); }
   /// It starts here with what it brings.
   void bring(const Uid& uid, const event::Brought& brought) { supervisor_.bring(uid, brought); }
   /// Stopped by hand: for good, on all nodes.
@@ -47,11 +53,14 @@ class Placement final : private ReservationEvents {
   /// Its worker on this node is gone; `live`: the child is not.
   void on_ended(const Uid& uid, const std::string& id, bool live) {
     deferrals_.forget(uid);
+    conflicts_.forget(uid);
     news_.ended(uid, id, live);
   }
   void on(NodeId from, const Reserve& reserve);
   void on(NodeId from, const ReserveReply& reply) { reservations_.on(from, reply); }
   void on(NodeId from, const MoveRequest& request);
+  void on(NodeId from, const CopyClaims& m) { judge_again(conflicts_.on(from, m)); }
+  void on(NodeId from, const CopyVerdicts& m) { judge_again(conflicts_.on(from, m)); }
   void on(const event::MoveConsent& answer);
 
   /// Every child is judged again.
@@ -98,11 +107,17 @@ class Placement final : private ReservationEvents {
   void evaluate(Child& child);
   void evaluate_activation(Child& child, LocalChild* local);
   Step judge(const Child& child, LocalChild& local);
-  bool resolve_conflict(Child& child);
   void carry_out(const Step& step, Child& child);
   void stop(const Child& child, const Step& step);
   void show(const Child& child, InstanceState state, std::uint64_t epoch, std::uint32_t restarts = 0);
   void ask_for(Child& child, NodeId from);
+
+  // -- two copies of a child
+  bool resolve_conflict(Child& child);
+  bool contest(Child& child, const Child& higher);
+  bool give_way(Child& child, const Child& winner);
+  void meet_later_generation(Child& child, LocalChild& local, const Step& step);
+  void judge_again(const std::vector<Uid>& uids);
 
   // -- moves
   bool is_deferred(LocalChild& local, NodeId to);
@@ -134,6 +149,7 @@ class Placement final : private ReservationEvents {
   MoveTracker moves_;
   InstanceRoles roles_;
   MoveDeferrals deferrals_;
+  Conflicts conflicts_;
   TableCheck table_check_;
   Reservations reservations_;
   Rebalancer rebalancer_;

@@ -129,10 +129,12 @@ bool PlacementFacts::is_checked(const Child& child) const {
 
 /// A silent node may be across a network partition. So it gets some time, and the smaller side never decides.
 bool PlacementFacts::is_given_up(NodeId lost) const {
-  if (membership_.has_left(lost) || links_.refused(lost)) return true;
+  const auto has_ended = [this](NodeId node) {
+    return membership_.has_left(node) || membership_.absences().is_gone(node) || links_.refused(node);
+  };
+  if (has_ended(lost)) return true;
   const auto& members = membership_.members();
   const auto found = members.find(lost);
-  if (found != members.end() && found->second.forgotten) return true;
   const auto since = found != members.end() ? std::max(found->second.down_since, ctx_.began) : ctx_.began;
   const Duration patience = ctx_.config.purge_interval;
   if (ctx_.now < since + patience) return false;
@@ -140,8 +142,7 @@ bool PlacementFacts::is_given_up(NodeId lost) const {
   for (const auto& [node, member] : members) {
     // The nodes of a partition that heals return one after the other.
     if (is_up(member) && ctx_.now < member.up_since + patience) return false;
-    if (member.liveness == Liveness::down && !member.forgotten && !links_.refused(node) &&
-        !membership_.has_left(node) && member.down_since + patience > since)
+    if (member.liveness == Liveness::down && !has_ended(node) && member.down_since + patience > since)
       ++lost_with_it;
   }
   return lost_with_it <= membership_.up_count();
@@ -153,8 +154,22 @@ bool PlacementFacts::is_gone_for_good(const Child& child) const {
   return !lost.empty() && std::ranges::all_of(lost, [this](NodeId node) { return is_given_up(node); });
 }
 
+/// The lost node that ran the child, during takeover_delay and until it is back; none: there is none.
+NodeId PlacementFacts::awaited_restart(const Child& child) const {
+  if (ctx_.config.takeover_delay == HubConfig::ms::zero()) return {};
+  const auto* last = child.latest([&](const Entry& e) {
+    const auto member = membership_.members().find(e.node);
+    return member != membership_.members().end() && instances(child).ended_with_node(e) &&
+           ctx_.now < member->second.down_since + in_range(ctx_.config.takeover_delay);
+  });
+  if (last == nullptr || membership_.absences().is_name_gone(last->node.name())) return {};
+  const auto* next = membership_.up_life_of(last->node);
+  return next != nullptr && next->record.status != MemberStatus::joining ? NodeId() : last->node;
+}
+
 bool PlacementFacts::is_held(const Child& child) const {
-  return moves_held_ && child.value->placement != ctx_.self() && !instances(child).comes_from_leaver();
+  return (moves_held_ || awaited_restart(child)) && child.value->placement != ctx_.self() &&
+         !instances(child).comes_from_leaver();
 }
 
 ForeignFacts PlacementFacts::foreign(const Child& child) const {
@@ -276,7 +291,9 @@ std::string PlacementFacts::why_waiting(const Child& child) const {
   if (!membership_.agreed()) return "the nodes do not agree on the membership yet";
   if (!settled()) return "this node does not know yet which children the other nodes run";
   const auto* other = instances(child).other_lister();
-  if (is_held(child)) return "redistribution is frozen";
+  if (is_held(child) && moves_held_) return "redistribution is frozen";
+  if (is_held(child))
+    return "it waits for the restart of " + std::string(awaited_restart(child).name()) + " (takeover_delay)";
   if (events_.runs_out_of_sight(child)) return "a node outside this cluster has claimed it in the store";
   if (reservations_.contains(child.uid)) return "a generation is being reserved";
   if (other != nullptr) return "a handover was requested from " + std::string(other->node.name());

@@ -84,6 +84,7 @@ class PlacementFacts {
   bool exits() const { return membership_.status() == MemberStatus::leaving && !keeps_without_heir_; }
   /// The view is agreed, every table is current, and no unreachable node may still run a child.
   bool settled() const;
+  bool has_quorum_rule() const { return quorum_.asked_for(); }
 
   // -- one child
   RunningFacts running(const Child& child, const LocalChild& local) const;
@@ -118,6 +119,7 @@ class PlacementFacts {
   ReplicaFacts replica(const Child& child, const LocalChild& local) const;
   bool is_checked(const Child& child) const;
   bool is_held(const Child& child) const;
+  NodeId awaited_restart(const Child& child) const;
   bool is_given_up(NodeId lost) const;
   bool is_gone_for_good(const Child& child) const;
   bool heard_last_words(const Child& child) const;

@@ -27,7 +27,7 @@ void Placement::evaluate(Child& child) {
     table_check_.forget(child.uid);
     if (local != nullptr && events_.delays_stop(*local)) return wait(child);
     if (local != nullptr)
-      return supervisor_.stop(child.uid, local->is_entity() ? StopReason::conflict : StopReason::user);
+      return supervisor_.stop(child.uid, local->is_entity() ? StopReason::conflict : stop_reason(child.uid));
     if (instances(child).own() != nullptr) show(child, InstanceState::released, 0);
     return;
   }
@@ -45,8 +45,8 @@ void Placement::evaluate(Child& child) {
 void Placement::evaluate_activation(Child& child, LocalChild* local) {
   if (const auto host = child.uid.origin; local == nullptr) {
     // One that is not durable may come back with its node, and has its state then.
-    const bool may_return =
-        !child.durable() && membership_.members().contains(host) && !membership_.has_left(host);
+    const bool may_return = !child.durable() && membership_.members().contains(host) &&
+                            !membership_.said_leave(host) && !membership_.absences().is_gone(host);
     if (membership_.is_up(host) || may_return) return;
     return settled() ? registry_.remove_spec(child.uid) : wait(child);
   }
@@ -94,34 +94,6 @@ Step Placement::judge(const Child& child, LocalChild& local) {
   return next_step(facts_.running(child, local));
 }
 
-/// True if the child loses against another live uid of its id: it is removed here, now or when the registry
-/// is complete. Every node that knows both decides alike.
-bool Placement::resolve_conflict(Child& child) {
-  if (!child.loses || mutated(Mutation::loser_stays)) return false;
-  const auto* winner = registry_.winner(child.spec->spec.id);
-  PH_CHECK(winner != nullptr && winner != &child);
-  if (winner->is_entity()) return false;  // a child's id is no entity's: the activation ends
-  if (child.durable() && winner->durable()) {
-    events_.on_durable_rivals(*winner, child);
-    return false;
-  }
-  // The winner may have been stopped before this child was started. Removals come last in a snapshot.
-  if (!membership_.joined() || registry_sync_.is_pulling() ||
-      (child.heard_late && !registry_sync_.tables_current())) {
-    wait(child);
-    return true;
-  }
-  ctx_.hook(hook::ChildConflict{child.spec->spec.id, winner->uid, child.uid});
-  // Equal specs: several nodes declare it and had not met yet. Nobody's wish is lost.
-  const bool equal = winner->spec->spec.kind == child.spec->spec.kind;
-  const auto* what = equal               ? "started by several nodes, the earliest start wins"
-                     : winner->durable() ? "started twice with different specs, the durable one wins"
-                                         : "started twice with different specs, the earliest start wins";
-  ctx_.note(LogPart::moves, equal ? LogLevel::info : LogLevel::warn, what, child.spec->spec.id);
-  registry_.remove_spec(child.uid);
-  return true;
-}
-
 void Placement::carry_out(const Step& step, Child& child) {
   auto* local = supervisor_.find(child.uid);
   const auto& id = child.spec->spec.id;
@@ -140,7 +112,8 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::reserve:
       return reservations_.add(child);
     case Act::ask:
-      return ask_for(child, step.node);
+      return !moves_.contains(child.uid) && conflicts_.is_contested(child) ? wait(child)
+                                                                           : ask_for(child, step.node);
     case Act::await_role:  // until then this is no move: it would take the place of one
       end_move(child.uid);
       handover_.decline(child.uid);  // a state that is here may come from the node that is to take the role
@@ -150,7 +123,7 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::stop:
       return stop(child, step);
     case Act::merge:
-      return handover_.merge_into(*local, step.node) ? void() : stop(child, step);
+      return meet_later_generation(child, *local, step);
     case Act::step_back:
       news_.stays(child.uid);
       return handover_.step_back(*local);

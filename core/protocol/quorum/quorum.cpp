@@ -259,7 +259,6 @@ bool Quorum::admit() {
 
 bool Quorum::forget_lost(const Names& here) {
   PH_CHECK(held() && !plan_.by_vote);
-  if (plan_.forget_after == kNever) return false;
   bool changed = false;
   for (const auto& name : seats_.names()) {
     if (here.contains(name)) {
@@ -267,7 +266,7 @@ bool Quorum::forget_lost(const Names& here) {
       continue;
     }
     const auto since = absent_since_.try_emplace(name, ctx_.now).first->second;
-    if (ctx_.now - since < plan_.forget_after) continue;
+    if (ctx_.now - since < plan_.forget_after && !membership_.absences().is_name_gone(name)) continue;
     absent_since_.erase(name);
     changed = seats_.set(name, false) || changed;
   }
@@ -357,13 +356,13 @@ void Quorum::start() {
 }
 
 void Quorum::take_record(const VoteRecord& record) {
-  const bool continues = roll_.formed() ? record.roll.root == roll_.root && record.roll.epoch > roll_.epoch
-                                        : plan_.by_vote && record.has_seat();
+  const bool continues =
+      roll_.formed() ? record.roll.root == roll_.root && record.roll.epoch > roll_.epoch
+                     : plan_.by_vote && (record.has_seat() || !mutated(Mutation::forgets_former_voters));
   if (continues) {
     roll_ = record.roll;
     vote_.follow(roll_);
-  } else if (!roll_.formed()) {
-    remembered_ = record.roll;
+    for (const auto voter : roll_.counted()) membership_.expect(voter);
   }
   vote_.merge(record);
 }
@@ -371,9 +370,7 @@ void Quorum::take_record(const VoteRecord& record) {
 /// Not before the node has joined: a second process of a name is refused by then.
 void Quorum::save_votes() {
   if (!storage_.on() || !plan_.by_vote || !membership_.joined()) return;
-  auto record = vote_.record();
-  if (!record.roll.formed()) record.roll = remembered_;
-  storage_.save(record);
+  storage_.save(vote_.record());
 }
 
 void Quorum::on_stored(const store::PutNote& put, const store::PutNote::Answer& answer) {
@@ -409,6 +406,8 @@ void Quorum::deliver_answer(NodeId proposer, const SeatMessage& m) {
 bool Quorum::retire() {
   constexpr Duration kPatience = std::chrono::milliseconds(500);
   if (!plan_.by_vote || !storage_.on()) return true;
+  keeps_vote_ = retired_at_ == kNever && would_keep_vote();
+  if (keeps_vote_) return true;
   if (retired_at_ == kNever) {
     retired_at_ = ctx_.now;
     vote_.retire();

@@ -10,6 +10,7 @@
 //                 proposes each change, and a majority decides (roll.hpp, seat_vote.hpp, vote_storage.hpp).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -30,6 +31,19 @@
 #include "processhub/strategy/partition_tolerance.hpp"
 
 namespace processhub::protocol {
+
+/// A voter with stored votes is about to leave.
+struct LeaveFacts {
+  std::size_t voters = 0;     ///< that are counted, itself included
+  std::size_t remaining = 0;  ///< the others, without those that leave too and whose names come later
+  std::size_t staying = 0;    ///< the others that are present, and do not leave
+  std::size_t initial_size = 1;
+};
+/// It gives its vote up if initial_cluster_size others remain, or if only that leaves them a majority.
+inline bool keeps_vote(const LeaveFacts& f) {
+  const auto voters_left = std::max(f.remaining + 1, std::min(f.voters, f.initial_size));
+  return f.staying == 0 || (f.remaining < f.initial_size && 2 * f.staying != voters_left);
+}
 
 class QuorumEvents {
  public:
@@ -64,7 +78,8 @@ class Quorum : private SeatVoteEvents {
   void look_again() {
     if (waits_) check();
   }
-  /// This node votes no more. False: that is still being stored, and leave() should wait.
+  /// This node leaves: it keeps its vote for its next incarnation, or votes no more. False: that is still
+  /// being stored, and leave() should wait.
   bool retire();
   /// This node is about to say that it leaves.
   void leave();
@@ -84,10 +99,12 @@ class Quorum : private SeatVoteEvents {
   SeatVote& vote() { return vote_; }
   /// Somebody here is to be let in, or to go, by a vote that is not over.
   bool votes() const;
-  /// All voters are leaving, and a newcomer has yet to be admitted.
+  /// A newcomer has yet to be admitted, and that may need this node, which leaves.
   bool owes_admission() const;
   /// Who is counted: names, or lives as "name/incarnation".
   std::vector<std::string> counted() const;
+  /// "; the voters n1, n2 are absent", or nothing.
+  std::string absent_text() const;
   void list(std::vector<Concern>& out) const;
 
  private:
@@ -120,6 +137,10 @@ class Quorum : private SeatVoteEvents {
   bool may_decide(const SeatChange& change) const;
   bool awaits_inherited_votes() const;
   bool is_vote_lost(NodeId voter) const;
+  bool is_leaving(NodeId peer) const;
+  bool is_to_vote_out(NodeId voter) const;
+  bool would_keep_vote() const;
+  const std::pair<const NodeId, Peer>* successor_of(NodeId voter) const;
   SeatChange next_change() const;
   bool advance_roll();
   std::optional<Concern> undecidable() const;
@@ -154,12 +175,11 @@ class Quorum : private SeatVoteEvents {
   Roll roll_{};
   SeatVote vote_;
   VoteStorage storage_;
-  /// The stored roll, if no earlier incarnation is counted in it. It only corrects what others know of its
-  /// sequence.
-  Roll remembered_{};
   bool roll_is_stored_ = false;  ///< as RollNews::stored
   Time retired_at_ = kNever;
   bool retirement_stored_ = false;
+  bool keeps_vote_ = false;
+  std::set<NodeId> kept_votes_{};  ///< of voters that have left gracefully
   std::uint64_t warned_roll_ = 0;  ///< key of the last one that was logged as undecidable
   std::map<std::string, Time, std::less<>> absent_since_{};  ///< holders of seats
   bool decided_ = false;

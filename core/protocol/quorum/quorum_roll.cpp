@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 
 namespace processhub::protocol {
@@ -18,6 +19,26 @@ std::vector<std::string> Quorum::counted() const {
   return out;
 }
 
+std::string Quorum::absent_text() const {
+  auto absent = roll_.counted();
+  std::erase_if(absent,
+                [this](NodeId voter) { return voter.name() == ctx_.self().name() || has_come(voter); });
+  if (absent.empty()) return {};
+  return "; absent voters: " + listed(absent, [](NodeId voter) { return std::string(voter.name()); });
+}
+
+/// Another incarnation of its name that is here, and synced; null if there is none.
+const std::pair<const NodeId, Quorum::Peer>* Quorum::successor_of(NodeId voter) const {
+  const auto* member = membership_.up_life_of(voter);
+  const auto peer =
+      member == nullptr || member->record.id == voter ? peers_.end() : peers_.find(member->record.id);
+  return peer != peers_.end() && counts(peer->first) ? &*peer : nullptr;
+}
+
+bool Quorum::is_leaving(NodeId peer) const {
+  return membership_.members().at(peer).record.status == MemberStatus::leaving;
+}
+
 /// It is here, and synced.
 bool Quorum::has_come(NodeId life) const {
   return life == ctx_.self() || (peers_.contains(life) && counts(life));
@@ -26,8 +47,8 @@ bool Quorum::has_come(NodeId life) const {
 /// The present node that has inherited the vote of this incarnation; none if there is none.
 NodeId Quorum::heir_of(NodeId voter) const {
   if (voter == vote_.inherited_seat()) return ctx_.self();
-  const auto next = peers_.upper_bound(voter);
-  return next != peers_.end() && next->second.voter == voter && counts(next->first) ? next->first : NodeId();
+  const auto* next = successor_of(voter);
+  return next != nullptr && next->second.voter == voter ? next->first : NodeId();
 }
 
 /// The first voter that is present in person; if there is none, the first heir.
@@ -59,6 +80,13 @@ bool Quorum::awaits_inherited_votes() const {
   return static_cast<std::size_t>(back) * 2 > voters.size();
 }
 
+/// A voter that is gone but has not certainly ended may run behind a network partition, so only a side with a
+/// majority removes it.
+bool Quorum::is_to_vote_out(NodeId voter) const {
+  if (roll_.has_left(voter) || (membership_.said_leave(voter) && !kept_votes_.contains(voter))) return true;
+  return membership_.absences().is_name_gone(voter.name()) && (held() || membership_.has_left(voter));
+}
+
 /// What is to be changed next so that the roll has who is here and who may come back.
 SeatChange Quorum::next_change() const {
   const auto is_synced = [this](NodeId node) {
@@ -68,13 +96,11 @@ SeatChange Quorum::next_change() const {
   auto voters = roll_.voters;
   std::ranges::stable_sort(voters, {}, [this](NodeId life) { return roll_.has_left(life); });
   for (const auto life : voters) {
-    if (!membership_.has_left(life) && !roll_.has_left(life)) continue;
-    const auto heir = std::find_if(peers_.begin(), peers_.end(), [&](const auto& peer) {
-      return peer.first.name() == life.name() && is_synced(peer.first);
-    });
-    if (heir != peers_.end()) return {life, heir->first};
+    if (membership_.is_up(life) && !roll_.has_left(life)) continue;
+    if (const auto* heir = successor_of(life); heir != nullptr && is_synced(heir->first))
+      return {life, heir->first};
     if (life == vote_.inherited_seat()) return {life, ctx_.self()};
-    if (roll_.has_left(life) || membership_.said_leave(life)) return {life, {}};
+    if (is_to_vote_out(life)) return {life, {}};
   }
   for (const auto& [node, peer] : peers_) {
     const bool may_come = plan_.admits || roll_.knew(node.name());
@@ -90,11 +116,24 @@ bool Quorum::owes_admission() const {
     return false;
   bool has_newcomer = false;
   for (const auto& [node, peer] : peers_) {
-    if (membership_.members().at(node).record.status == MemberStatus::leaving) continue;
-    if (has_seat(node)) return false;
-    has_newcomer = true;
+    if (is_leaving(node)) continue;
+    if (has_seat(node) && !would_keep_vote()) return false;
+    has_newcomer = has_newcomer || !has_seat(node);
   }
   return has_newcomer;
+}
+
+bool Quorum::would_keep_vote() const {
+  if (!plan_.by_vote || !storage_.on() || !has_seat(ctx_.self())) return false;
+  LeaveFacts f{.initial_size = plan_.formed_by};
+  for (const auto voter : roll_.counted()) {
+    ++f.voters;
+    if (voter == ctx_.self()) continue;
+    const bool leaves = has_come(voter) && is_leaving(voter);
+    if (!leaves || voter < ctx_.self()) ++f.remaining;
+    if (has_come(voter) && !leaves) ++f.staying;
+  }
+  return keeps_vote(f);
 }
 
 /// True when the cluster has formed just now. Everything else comes about by votes.
@@ -121,11 +160,10 @@ bool Quorum::advance_roll() {
 
 /// The voter has ended, and nobody has inherited its vote or still can.
 bool Quorum::is_vote_lost(NodeId voter) const {
-  if (!membership_.has_left(voter) || heir_of(voter)) return false;
+  const auto* next = successor_of(voter);
+  if ((!membership_.has_left(voter) && next == nullptr) || heir_of(voter)) return false;
   if (!storage_.on() || voter.name() == ctx_.self().name()) return true;
-  const auto next = peers_.upper_bound(voter);
-  const bool is_back = next != peers_.end() && next->first.name() == voter.name() && counts(next->first);
-  return is_back && next->second.voter_in == digest();
+  return next != nullptr && next->second.voter_in == digest();
 }
 
 /// With too many lost votes nobody can be admitted, whoever comes back.
@@ -165,14 +203,12 @@ void Quorum::reset_roll() {
   std::vector<NodeId> here{ctx_.self()};
   for (const auto& [node, peer] : peers_)
     if (counts(node)) here.push_back(node);
-  auto fresh = Roll::of(std::move(here), roll_.formed() ? roll_.resets + 1 : remembered_.resets);
+  auto fresh = Roll::of(std::move(here), roll_.formed() ? roll_.resets + 1 : 0);
   for (const auto& name : roll_.former) fresh.note_former(name);
   adopt(std::move(fresh));
 }
 
 void Quorum::adopt(Roll roll) {
-  if (roll.root == remembered_.root && roll.epoch < remembered_.epoch) roll = remembered_;
-  roll.note_left_of(remembered_);
   roll.note_left_of(roll_);
   std::erase_if(retired_candidates_,
                 [this](const auto& one) { return !membership_.members().contains(one.first); });
@@ -181,6 +217,8 @@ void Quorum::adopt(Roll roll) {
   roll_is_stored_ = roll_is_stored_ && roll.root == roll_.root;
   PH_CHECK_COSTLY(!roll.formed() || roll.is_well_formed());
   roll_ = std::move(roll);
+  std::erase_if(kept_votes_, [this](NodeId voter) { return !roll_.has(voter); });
+  for (const auto voter : roll_.counted()) membership_.expect(voter);
   vote_.follow(roll_);
   save_votes();
 }
@@ -197,6 +235,9 @@ void Quorum::on_decided(const SeatChange& change) {
 /// the retirement is not stored, a successor may still vote for this node, and the others must remove it by a
 /// vote.
 void Quorum::leave() {
+  if (keeps_vote_)
+    for (const auto& [node, peer] : peers_)
+      links_.send(node, Lane::control, RollNews{roll_, held(), roll_is_stored_, false, true});
   if (!asked_for() || !plan_.by_vote || (storage_.on() && !retirement_stored_)) return;
   const auto last = vote_.retire();
   if (roll_.formed() && !roll_.has(ctx_.self()))
@@ -231,14 +272,14 @@ void Quorum::on(NodeId from, const RollNews& m) {
   if (m.retired) retired_candidates_[from] = m.roll.root;
   if (m.retired && roll_.has(from)) adopt(roll_);
   if (m.roll.key() != roll_.key() && (!roll_.formed() || counts_more(m))) {
-    const bool outdated = m.stored && !roll_.formed() && remembered_.resets > m.roll.resets;
     const bool stored = m.stored && (roll_is_stored_ || m.roll.root != roll_.root);
-    adopt(outdated ? remembered_ : m.roll);
+    adopt(m.roll);
     roll_is_stored_ = stored;
   } else if (roll_.note_left_of(m.roll)) {
     vote_.follow(roll_);
     save_votes();
   }
+  if (m.keeps_vote) kept_votes_.insert(from);
   // Within one sequence, the voter configuration never goes back.
   PH_CHECK(root_before == 0 || roll_.root != root_before || roll_.epoch >= epoch_before);
   if (m.roll.root == roll_.root && !m.stored) roll_is_stored_ = false;

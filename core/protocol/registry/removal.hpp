@@ -14,6 +14,7 @@ enum class Removal : std::uint8_t {
   node_lost,
   outdated_in_file,
   config_files,
+  lost_conflict,
   // The store has no row of this uid to erase any more.
   settled_by_store,
   // These erase.

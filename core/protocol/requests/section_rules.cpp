@@ -1,7 +1,6 @@
 #include "core/protocol/requests/section_rules.hpp"
 
 #include <algorithm>
-#include <set>
 
 #include "core/base/hash.hpp"
 
@@ -29,26 +28,10 @@ bool differs(const SpecRecord& child, const ChildSpec& section, std::uint64_t se
   return started != section_hash || spec_hash(spec) != section_hash;
 }
 
-FormerDeclarers::FormerDeclarers(const NodeMap<Member>& members, NodeId self, std::string_view own_address,
-                                 bool forgetting_removes) {
-  std::set addresses{own_address};
-  for (const auto& [node, member] : members)
-    if (is_up(member)) {
-      addresses.insert(member.record.router);
-      names_.insert(node.name());
-    }
-  names_.insert(self.name());
-  for (auto one = members.begin(); one != members.end(); ++one) {
-    const auto& [node, member] = *one;
-    if (is_up(member) || member.record.declares.empty()) continue;
-    const auto next = std::next(one);
-    const bool has_successor =
-        node.name() == self.name() || (next != members.end() && next->first.name() == node.name());
-    if (has_successor || addresses.contains(member.record.router) || (member.forgotten && forgetting_removes))
-      replaced_.push_back(&member);
-    else if (!member.forgotten)
-      absent_.push_back(&member);
-  }
+FormerDeclarers::FormerDeclarers(const Membership& membership) : membership_(membership) {
+  for (const auto& [node, member] : membership.members())
+    if (!is_up(member) && !member.record.declares.empty())
+      (membership.absences().is_gone(node) ? replaced_ : absent_).push_back(&member);
   std::ranges::stable_sort(absent_, {}, &Member::last_heard);
 }
 
@@ -63,8 +46,8 @@ bool FormerDeclarers::is_replaced(std::uint64_t id_hash) const {
 }
 
 bool FormerDeclarers::is_back(NodeId node) const {
-  return names_.contains(node.name()) ||
-         std::ranges::any_of(replaced_, [node](const Member* one) { return one->record.id == node; });
+  return membership_.is_up(node) || membership_.up_life_of(node) != nullptr ||
+         membership_.absences().is_gone(node);
 }
 
 NodeId FormerDeclarers::to_await(const StaticValue& value) const {

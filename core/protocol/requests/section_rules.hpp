@@ -3,11 +3,9 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
-#include <string_view>
 #include <vector>
 
-#include "core/protocol/membership/member_table.hpp"
+#include "core/protocol/membership/membership.hpp"
 
 namespace processhub::protocol {
 
@@ -36,26 +34,24 @@ inline bool loses_state(const SpecRecord& child, const ChildSpec& section) {
 bool differs(const SpecRecord& child, const ChildSpec& section, std::uint64_t section_hash,
              const StaticValue* value);
 
-/// The members with sections that are not up. A member is back when a node has its name or its address. A
-/// forgotten member is no reason to stop children unasked, because its replacement may bring the same file.
-/// Valid until the members change.
+/// The members with sections that are not up. Valid until the members change.
 class FormerDeclarers {
  public:
-  FormerDeclarers(const NodeMap<Member>& members, NodeId self, std::string_view own_address,
-                  bool forgetting_removes);
+  explicit FormerDeclarers(const Membership& membership);
 
   bool empty() const { return absent_.empty() && replaced_.empty(); }
   /// Of those that had the section and may return with it. None: there is none.
   NodeId longest_absent(std::uint64_t id_hash) const;
   /// One of them had the section, and will not return with it.
   bool is_replaced(std::uint64_t id_hash) const;
+  /// A node with its name is up, or it is gone.
   bool is_back(NodeId node) const;
   /// What StaticValue::awaits should be changed to; none: nothing. A node that has seen the longest absent
   /// member go has seen all later ones go, so only such a node may call the section removed.
   NodeId to_await(const StaticValue& value) const;
 
  private:
-  std::set<std::string_view> names_{};   ///< of the nodes that are up
+  const Membership& membership_;
   std::vector<const Member*> absent_{};  ///< in the order in which they went
   std::vector<const Member*> replaced_{};
 };

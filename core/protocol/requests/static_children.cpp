@@ -213,7 +213,7 @@ StaticChildren::Section StaticChildren::section_behind(const StaticValue& value,
   if (value.stopped) return Section::absent;  // its writer has only stopped an earlier child
   const auto name = value.writer.name();
   const auto may_return = [&](const auto& member) {
-    return member.first.name() == name && !membership_.has_left(member.first);
+    return member.first.name() == name && !membership_.absences().is_gone(member.first);
   };
   const bool is_former_self =
       std::ranges::count(former_names_, name) != 0 && std::ranges::none_of(membership_.members(), may_return);
@@ -230,8 +230,7 @@ template <class InFile, class WithoutFile>
 bool StaticChildren::go_through(SectionPass& pass, std::size_t count, InFile in_file,
                                 WithoutFile without_file) {
   if (!in_slices(pass.next, sections_.size(), count, in_file)) return false;
-  const FormerDeclarers former(membership_.members(), ctx_.self(), membership_.self_record().router,
-                               !ctx_.config.follow_files);
+  const FormerDeclarers former(membership_);
   if (!is_first_node() && former_names_.empty() && former.empty()) return true;
   auto it = values_.upper_bound(pass.last_value);
   for (; count > 0 && it != values_.end(); --count, ++it) {
@@ -374,7 +373,8 @@ void StaticChildren::begin() {
   if (durables_.feed().knows_all()) merge_tombstones();  // until then, a later row of the same id may follow
   changed_ = false;
   look_ = Look{};
-  view_.is_new = std::exchange(view_.digest, membership_.view_digest()) != membership_.view_digest();
+  const auto digest = membership_.view_digest() + membership_.absences().changes();
+  view_.is_new = std::exchange(view_.digest, digest) != digest;
   if (view_.is_new) view_.since = ctx_.now;
   view_.check_again = kNever;
 }

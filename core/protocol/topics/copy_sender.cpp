@@ -12,7 +12,7 @@ namespace processhub::protocol {
 namespace {
 
 constexpr Duration kCopyPatience = std::chrono::hours(1);  // as for the send of a worker that is not durable
-constexpr std::uint64_t kMostBytesBeforeJoin = 64U << 20;
+constexpr std::uint64_t kMostWaitingBytes = 64U << 20;
 
 CallRequest send_of_copy(NodeId self, const DurableCopies& copies, const std::string& receiver) {
   return {{std::string(kSendMessage), encode(SendEnvelope{copies.message, copies.body})}, self, 0, receiver};
@@ -54,9 +54,9 @@ Result<event::PublishTopic> CopySender::admit(const CallRequest& request) {
   if (!args) return {ErrorCode::invalid, "publish: the request is malformed"};
   if (kind_of_message(args->message) != MessageKind::user) return reserved_message(args->message);
   if (auto good = check_publication(args->topic, args->message, args->body); !good) return good.error();
-  if (auto complete = parts_.gaps.check_complete(); !complete) return complete.error();
-  auto copies = parts_.subscriptions.copies_of(args->topic, args->message, args->body,
-                                               processhub::detail::LabelledBody::of_encoded(args->labelled));
+  if (auto complete = parts_.subscriptions.check_complete(); !complete) return complete.error();
+  auto copies = parts_.subscriptions.current().copies_of(
+      args->topic, args->message, args->body, processhub::detail::LabelledBody::of_encoded(args->labelled));
   if (!copies) return copies.error();
   if (*copies && !request.number) return {ErrorCode::invalid, "publish: the request has no number"};
   if (auto admitted = parts_.gate.admit(args->reliable); !admitted) return admitted.error();
@@ -64,15 +64,16 @@ Result<event::PublishTopic> CopySender::admit(const CallRequest& request) {
                              args->reliable, std::move(*copies)};
 }
 
-/// A node that has not joined does not know yet which subscriptions the members have.
+/// It waits until this node knows which subscriptions the members have.
 void CopySender::confirm(CallRequest&& request, Time until) {
   const ReplyRef caller{request.origin, request.token};
-  if (!parts_.membership.joined() || !before_join_.empty()) {
-    if (bytes_before_join_ >= kMostBytesBeforeJoin)
+  if (!knows_subscriptions() || !waiting_.empty()) {
+    if (waiting_bytes_ >= kMostWaitingBytes)
       return parts_.calls.end_call(
-          caller, Error{ErrorCode::overloaded, "64 MiB of publications wait until this node has joined"});
-    bytes_before_join_ += sizeof(CallRequest) + request.body.size();
-    before_join_.emplace_back(std::move(request), until);
+          caller, Error{ErrorCode::overloaded,
+                        "64 MiB of publications wait until this node knows all subscriptions"});
+    waiting_bytes_ += sizeof(CallRequest) + request.body.size();
+    waiting_.emplace_back(std::move(request), until);
     return;
   }
   auto publication = admit(request);
@@ -117,9 +118,9 @@ void CopySender::finish(Confirmation& confirmation) {
 }
 
 void CopySender::tick() {
-  if (before_join_.empty() || !parts_.membership.joined()) return;
-  bytes_before_join_ = 0;
-  for (auto& [request, until] : std::exchange(before_join_, {}))
+  if (waiting_.empty() || !knows_subscriptions()) return;
+  waiting_bytes_ = 0;
+  for (auto& [request, until] : std::exchange(waiting_, {}))
     if (until > parts_.ctx.now) confirm(std::move(request), until);
 }
 

@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "core/protocol/messaging/call_router.hpp"
+#include "core/protocol/topics/cluster_subscriptions.hpp"
+#include "core/protocol/topics/loss_meter.hpp"
 #include "core/protocol/topics/publish_gate.hpp"
-#include "core/protocol/topics/subscription_gaps.hpp"
 
 namespace processhub::protocol {
 
@@ -19,8 +20,7 @@ class CopySender {
     Context& ctx;
     const Membership& membership;
     CallRouter& calls;
-    const Subscriptions& subscriptions;
-    SubscriptionGaps& gaps;
+    const ClusterSubscriptions& subscriptions;
     const PublishGate& gate;
     LossMeter& meter;
   };
@@ -45,14 +45,15 @@ class CopySender {
     std::optional<Error> failure{};
   };
 
+  bool knows_subscriptions() const { return parts_.membership.joined() && !parts_.subscriptions.is_behind(); }
   Result<event::PublishTopic> admit(const CallRequest& request);
   void on_copy_ended(Confirmation& confirmation, const Result<Bytes>& stored);
   void finish(Confirmation& confirmation);
 
   const Parts parts_;
   const std::function<void(event::PublishTopic&&)> publish_;
-  std::vector<std::pair<CallRequest, Time>> before_join_{};
-  std::uint64_t bytes_before_join_ = 0;
+  std::vector<std::pair<CallRequest, Time>> waiting_{};
+  std::uint64_t waiting_bytes_ = 0;
   bool has_ended_ = false;
 };
 

@@ -109,7 +109,9 @@ void TopicSender::on_left(NodeId peer) {
 void TopicSender::purge() {
   std::vector<NodeId> gone;
   for (const auto& [peer, feed] : feeds_)
-    if (!membership_.members().contains(peer) || membership_.has_left(peer)) gone.push_back(peer);
+    if (!membership_.members().contains(peer) || membership_.said_leave(peer) ||
+        membership_.absences().is_gone(peer))
+      gone.push_back(peer);
   for (const auto peer : gone)
     if (!links_.has_session(peer)) on_left(peer);
 }

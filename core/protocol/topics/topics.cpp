@@ -8,16 +8,16 @@
 
 namespace processhub::protocol {
 
-Topics::Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor,
-               CallRouter& calls, const PartitionOwners& partitions)
+Topics::Topics(Context& context, Links& links, Membership& membership, Supervisor& supervisor,
+               CallRouter& calls)
     : ctx_(context),
       links_(links),
       receiver_(context, links, meter_, std::bind_front(&Topics::deliver, this),
                 std::bind_front(&Topics::lose, this)),
       sender_(context, links, membership, history_.own()),
       workers_({context, links, membership, supervisor, tree_, receiver_, history_, meter_}),
-      gaps_(context, subscriptions_, membership, partitions, meter_),
-      copies_({context, membership, calls, subscriptions_, gaps_, sender_.gate(), meter_},
+      subscriptions_(context, membership),
+      copies_({context, membership, calls, subscriptions_, sender_.gate(), meter_},
               [this](event::PublishTopic&& confirmed) { on(std::move(confirmed)); }) {}
 
 // -- requests
@@ -75,8 +75,8 @@ Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& reque
   if (auto may = links_.clients().authorize(client, MessageVerb::publish, args->topic, args->message); !may)
     return may;
   if (auto good = check_topic(args->topic); !good) return good;
-  auto copies = subscriptions_.copies_of(args->topic, args->message, args->body,
-                                         processhub::detail::LabelledBody::of_encoded(args->labelled));
+  auto copies = subscriptions_.current().copies_of(
+      args->topic, args->message, args->body, processhub::detail::LabelledBody::of_encoded(args->labelled));
   if (!copies) {  // the C++ client does not wait for the answer
     copies_.lose(args->topic, args->message, copies.error());
     return copies.error();
@@ -89,7 +89,6 @@ Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& reque
 // -- fan-out
 
 void Topics::deliver(NodeId publisher, TopicNews&& news) {
-  gaps_.count_unsent(publisher, news);
   if (!news.reliable) history_.note_lossy(publisher, news);
   const auto subscribers = tree_.match_delivery(news.topic);
   receiver_.check_number(publisher, news, !subscribers.empty());
@@ -167,13 +166,14 @@ void Topics::tick() {
   receiver_.tick();
   workers_.tick();
   clients_.tick();
+  subscriptions_.tick();
   copies_.tick();
   meter_.tick();
 }
 
 Time Topics::next_deadline() const {
   return std::min({receiver_.next_deadline(), workers_.next_deadline(), clients_.next_deadline(),
-                   meter_.next_deadline()});
+                   meter_.next_deadline(), subscriptions_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

@@ -13,17 +13,16 @@ namespace processhub::protocol {
 
 class Topics {
  public:
-  Topics(Context& context, Links& links, const Membership& membership, Supervisor& supervisor,
-         CallRouter& calls, const PartitionOwners& partitions);
+  Topics(Context& context, Links& links, Membership& membership, Supervisor& supervisor, CallRouter& calls);
 
   TopicSender& sender() { return sender_; }
   TopicReceiver& receiver() { return receiver_; }
   TopicHistory& history() { return history_; }
   WorkerCursors& workers() { return workers_; }
   ClientFeeds& clients() { return clients_; }
-  SubscriptionGaps& gaps() { return gaps_; }
+  ClusterSubscriptions& subscriptions() { return subscriptions_; }
   CopySender& copies() { return copies_; }
-  Listeners listeners() const { return {tree_, workers_, clients_, subscriptions_}; }
+  Listeners listeners() const { return {tree_, workers_, clients_, subscriptions_.current()}; }
 
   void on(event::PublishTopic&& publish);
   void on(const event::SubscribeTopic& subscribe);
@@ -56,8 +55,7 @@ class Topics {
   TopicSender sender_;
   WorkerCursors workers_;
   ClientFeeds clients_{ctx_, links_.clients(), tree_, receiver_, history_, meter_};
-  const Subscriptions subscriptions_{ctx_.config.subscriptions};
-  SubscriptionGaps gaps_;
+  ClusterSubscriptions subscriptions_;
   CopySender copies_;
   Losses repeats_{};  ///< of the links, for `missed` of the next publication
 };

@@ -24,7 +24,9 @@ struct HandoverState {
   bool merge = false;  ///< of an instance that lost against the receiver's, and was of this generation
   std::uint64_t epoch = 0;
   std::uint32_t restarts = 0;
-  PROCESSHUB_FIELDS(uid, attempt, has_state, total, offset, piece, merge, epoch, restarts)
+  bool is_unused = false;  ///< no worker has worked with it
+  Uid into{};              ///< of a merge into another start of the same id; else none
+  PROCESSHUB_FIELDS(uid, attempt, has_state, total, offset, piece, merge, epoch, restarts, is_unused, into)
 };
 
 /// The worker is built and has the state; it waits for the order to run, under this epoch. Or it has merged
@@ -53,6 +55,33 @@ struct HandoverAbort {
   std::uint64_t attempt = 0;
   std::string why{};
   PROCESSHUB_FIELDS(uid, attempt, why)
+};
+
+// Between two copies of a child (see Conflicts).
+
+struct CopyClaim {
+  Uid uid{};    ///< of the sender's copy, which has worked
+  Uid rival{};  ///< of the receiver's; the same for two generations of one start
+  PROCESSHUB_FIELDS(uid, rival)
+};
+struct CopyClaims {
+  static constexpr std::string_view name = "copy_claims";
+  std::vector<CopyClaim> claims{};
+  std::uint32_t side = 1;  ///< as Member::own_side, at the sender
+  PROCESSHUB_FIELDS(claims, side)
+};
+
+struct CopyVerdict {
+  Uid uid{};  ///< both as in the claim
+  Uid rival{};
+  bool stays = false;       ///< the claimant's copy
+  std::uint64_t epoch = 0;  ///< under which it goes on, if both are of one start
+  PROCESSHUB_FIELDS(uid, rival, stays, epoch)
+};
+struct CopyVerdicts {
+  static constexpr std::string_view name = "copy_verdicts";
+  std::vector<CopyVerdict> verdicts{};
+  PROCESSHUB_FIELDS(verdicts)
 };
 
 // From the active instance of a durable child to its passive ones (see Followers).

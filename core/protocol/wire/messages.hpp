@@ -48,10 +48,11 @@ struct MemberRecord {
   OfferedTypes types{};                   ///< of workers, that it can make
   std::uint64_t joined = 0;               ///< as it was synced: one more than all it knew
   StoreReach store = StoreReach::unsure;
-  std::uint64_t options = 0;             ///< digest of the cluster-wide ones in its configuration
-  std::vector<std::uint64_t> unready{};  ///< hashes of the types for which it has no working host, sorted
+  std::uint64_t options = 0;               ///< digest of the cluster-wide ones in its configuration
+  std::vector<std::uint64_t> unready{};    ///< hashes of the types for which it has no working host, sorted
+  std::optional<bool> has_default_name{};  ///< none: not said
   PROCESSHUB_FIELDS(id, router, pub, weight, zone, roles, status, status_version, refutation, declares, types,
-                    joined, store, options, unready)
+                    joined, store, options, unready, has_default_name)
 };
 
 /// What is remembered of an id that was declared as a static child: (spec hash, stopped) by (version,
@@ -217,7 +218,8 @@ struct Members {
   static constexpr std::string_view name = "members";
   std::vector<MemberRecord> up{};
   std::vector<NodeId> left{};
-  PROCESSHUB_FIELDS(up, left)
+  std::vector<NodeId> gone{};  ///< as Absences::is_gone()
+  PROCESSHUB_FIELDS(up, left, gone)
 };
 
 struct Leaving {
@@ -431,13 +433,14 @@ struct OptionNews {
   PROCESSHUB_FIELDS(options, rank)
 };
 
-using Message = OneOf<Heartbeat, SpecDelta, TableDelta, MemberNews, UserNews, Members, Leaving, Probe,
-                      ProbeReply, PubAck, Pull, PullChunk, Reserve, ReserveReply, MoveRequest, StartFailed,
-                      CallRequest, CallReply, AdminRequest, AdminReply, Relay, Digests, Heard, Rumours,
-                      QuorumProbe, QuorumReply, SeatList, HandoverState, HandoverReady, HandoverCommit,
-                      HandoverAbort, LoadReport, LoadBoard, LoadAsk, TopicNews, TopicMark, TopicAsk,
-                      TopicReplay, Farewell, RollNews, SeatPrepare, SeatPromise, SeatAccept, SeatAccepted,
-                      Deaf, PublicationCopy, Declares, TopicPlace, OptionNews, RecordSaved, RecordsMissed>;
+using Message =
+    OneOf<Heartbeat, SpecDelta, TableDelta, MemberNews, UserNews, Members, Leaving, Probe, ProbeReply, PubAck,
+          Pull, PullChunk, Reserve, ReserveReply, MoveRequest, StartFailed, CallRequest, CallReply,
+          AdminRequest, AdminReply, Relay, Digests, Heard, Rumours, QuorumProbe, QuorumReply, SeatList,
+          HandoverState, HandoverReady, HandoverCommit, HandoverAbort, LoadReport, LoadBoard, LoadAsk,
+          TopicNews, TopicMark, TopicAsk, TopicReplay, Farewell, RollNews, SeatPrepare, SeatPromise,
+          SeatAccept, SeatAccepted, Deaf, PublicationCopy, Declares, TopicPlace, OptionNews, RecordSaved,
+          RecordsMissed, CopyClaims, CopyVerdicts>;
 
 inline constexpr std::size_t kMessageKinds = Message::kSize;
 

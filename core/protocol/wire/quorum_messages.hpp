@@ -55,10 +55,11 @@ struct SeatList {
 struct RollNews {
   static constexpr std::string_view name = "roll_news";
   Roll roll{};
-  bool held = false;     ///< the sender has a quorum of it
-  bool stored = false;   ///< it was read from storage, and no node is known that runs under it
-  bool retired = false;  ///< the sender is no voter, and will never vote
-  PROCESSHUB_FIELDS(roll, held, stored, retired)
+  bool held = false;        ///< the sender has a quorum of it
+  bool stored = false;      ///< it was read from storage, and no node is known that runs under it
+  bool retired = false;     ///< the sender is no voter, and will never vote
+  bool keeps_vote = false;  ///< the sender leaves, and its next incarnation inherits its vote
+  PROCESSHUB_FIELDS(roll, held, stored, retired, keeps_vote)
 };
 
 struct SeatPrepare {

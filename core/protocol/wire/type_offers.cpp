@@ -61,7 +61,7 @@ std::span<const std::uint64_t> subscription_offers(const OfferedTypes& types) {
 OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store,
                        const Subscriptions& subscriptions) {
   auto out = store_offers(store);
-  out.insert(out.end(), {hash64(kKeysAndViewsOffer), hash64(kConfirmsOffer)});
+  out.insert(out.end(), {hash64(kKeysAndViewsOffer), hash64(kConfirmsOffer), hash64(kClaimsOffer)});
   for (const auto& rule : subscriptions.rules()) out.push_back(subscription_offer(rule));
   if (!store.empty()) out.insert(out.end(), {hash64(kFormat2Offer), hash64(kFormat3Offer)});
   for (const auto& name : types.names()) {

@@ -31,6 +31,10 @@ inline constexpr std::string_view kKeysAndViewsOffer = "keys and views";
 inline constexpr std::string_view kConfirmsOffer = "confirmed publications";
 /// Likewise for a node that gives and takes states in a cold move.
 inline constexpr std::string_view kHandoverOffer = "cold handover";
+/// Likewise for a node that knows the message CopyClaims.
+inline constexpr std::string_view kClaimsOffer = "claims of copies";
+/// Likewise for a node that puts its durable subscriptions into the store's notes.
+inline constexpr std::string_view kSubscriptionNoteOffer = "subscriptions in the store";
 
 /// What a node says of one of its worker types.
 enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view, workflow, has_state };

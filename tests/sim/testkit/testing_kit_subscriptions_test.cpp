@@ -111,23 +111,20 @@ TEST_CASE("durable subscriptions: a confirmation whose copies are stored in part
   CHECK(cluster.waiting_messages().size() == 3);
 }
 
-TEST_CASE("durable subscriptions: a node without the section confirms nothing") {
+TEST_CASE("durable subscriptions: a node without the section applies it all the same") {
   Market market;
   auto& cluster = market.cluster;
-  cluster.add_node("c", [](HubConfig& config) { config.subscriptions.pop_back(); });
-  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{1}).error().code ==
-        ErrorCode::refused);  // it is joining
+  REQUIRE(cluster.settle());
+  cluster.add_node("c", [](HubConfig& config) { config.subscriptions.clear(); });
+  CHECK(cluster.publish("c", "sales.tea", Sale{1}));  // it is joining
+  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{2}));
   cluster.cut("a", "c");
   cluster.cut("b", "c");
   cluster.run_for(1min);
-  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{2}).error().code == ErrorCode::refused);
+  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{3}));
   cluster.heal();
   REQUIRE(cluster.settle());
-  CHECK(market.sales_of("tea").empty());
-  REQUIRE(cluster.leave("a"));
-  REQUIRE(cluster.leave("b"));
-  REQUIRE(cluster.settle());
-  CHECK(cluster.publish_confirmed("c", "sales.tea", Sale{3}).error().code == ErrorCode::refused);
+  CHECK(market.sales_of("tea") == Numbers{1, 2, 3});
 }
 
 TEST_CASE("durable subscriptions: a node does not start with a receiver that could never take the message") {

@@ -150,7 +150,12 @@ class Player {
 
   /// An operator keeps a node for each child, and the quorum.
   bool may_give_up_children(const std::string& node) const {
-    const int needed = program_.config("partition_tolerance") == "static_quorum" ? first_nodes_ : 1;
+    const auto quorum = program_.config("partition_tolerance");
+    const int size =
+        program_.root.part("config").number("partition_tolerance.initial_cluster_size", first_nodes_);
+    const int needed = quorum == "static_quorum"     ? first_nodes_
+                       : quorum == "majority_quorum" ? (size + 1) / 2
+                                                     : 1;
     return !is_guided() && needed <= std::ranges::count_if(members_, [&](const auto& other) {
                              return other != node && !drained_.contains(other) && !is_newcomer(other);
                            });
@@ -313,7 +318,7 @@ Result<HubConfig> config_of(const Program& program) {
   const auto quorum = program.config("partition_tolerance");
   if (quorum == "static_quorum")
     sections["partition_tolerance"] = "quorum_size = " + std::to_string(nodes / 2 + 1) + '\n';
-  if (quorum == "majority_quorum")
+  if (quorum == "majority_quorum" && program.config("partition_tolerance.initial_cluster_size").empty())
     sections["partition_tolerance"] = "initial_cluster_size = " + std::to_string(nodes) + '\n';
   std::string text;
   for (const auto& [section, lines] : sections)

@@ -36,7 +36,10 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
                                                      &store::Message::receiver) > 0;
     };
     recorder.lacks_store = [this](std::string_view node) { return without_store_.contains(node); };
-    recorder.lacks_subscriptions = [this](std::string_view node) { return unsubscribed_.contains(node); };
+    // Under faults, the nodes with the sections may not have stored them yet.
+    recorder.lacks_subscriptions = [this](std::string_view node) {
+      return unsubscribed_.contains(node) && !recorder_.program.is_calm();
+    };
     recorder.clock = [this] { return kit_.now(); };
     recorder.write([](programs::History& history, programs::Moment) { history.erasures.emplace(); });
     recorder.is_in_dead_host = [] {

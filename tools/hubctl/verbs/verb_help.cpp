@@ -149,7 +149,7 @@ constexpr std::array kHelp{
          "and returns when all nodes agree."},
     Help{kMembership, "forget",
          "The node is listed as left, so doctor and the alerts stop reporting it. It can still join "
-         "again. The quorum does not change; see reset-cluster-size."},
+         "again. A side with a quorum stops counting it; without one, see reset-cluster-size."},
     Help{kMembership, "reset-cluster-size",
          "For a quorum whose other nodes are permanently gone. If those nodes still run somewhere, both "
          "sides run all children."},

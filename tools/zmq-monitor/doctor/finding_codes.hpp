@@ -184,8 +184,8 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
     {"store", "expiry_paused",
      "a type's `expire_after` has no effect: the nodes have different values, or the store lacks format 3"},
     {"store", "subscription_missing",
-     "a node lacks a [durable subscription](../guide/durable-subscriptions.md#add-or-change-a-subscription) "
-     "of the others, so its publications do not reach that receiver"},
+     "a node cannot read a [durable subscription](sending.md#durable-subscriptions) "
+     "of another, so its publications do not reach that receiver"},
     {"store", "store_old_snapshot",
      "a transaction or a replication slot has kept PostgreSQL from removing 5,000 handled messages, which "
      "slows inboxes"},

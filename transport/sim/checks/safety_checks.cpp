@@ -116,7 +116,8 @@ void SafetyChecks::check_activation(const SimNode& node, const Activation& known
   as_start.generation = change.generation;
   as_start.role = change.role;
   check_generation(node, as_start);
-  if (change.role == Role::active) check_agreed_view(node, as_start, frozen);
+  // The copy that stays after a partition gets a higher generation while the other one still runs.
+  if (change.role == Role::active && known.role != Role::active) check_agreed_view(node, as_start, frozen);
 }
 
 void SafetyChecks::check_generation(const SimNode& node, const effect::StartWorker& start) {

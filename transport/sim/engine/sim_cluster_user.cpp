@@ -3,6 +3,8 @@
 
 #include "transport/sim/engine/sim_cluster.hpp"
 
+#include "core/api/longest_leave.hpp"
+
 namespace processhub::sim {
 
 using namespace protocol;
@@ -179,7 +181,7 @@ const Operation& SimCluster::operate(std::string_view name, OperatorRequest what
 const Operation& SimCluster::leave(std::string_view name) {
   note("leave " + std::string(name));
   auto& target = node(name);
-  auto& operation = operations_.add(node(name), OpKind::leave, {}, target.config().drain_timeout, true);
+  auto& operation = operations_.add(node(name), OpKind::leave, {}, longest_leave(target.config()), true);
   return ask(name, operation, request::Leave{});
 }
 

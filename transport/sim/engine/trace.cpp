@@ -192,6 +192,7 @@ struct EventText {
   }
   std::string operator()(const event::LeaveCluster& e) { return fmt::format("leave #{}", e.token); }
   std::string operator()(const event::WorkerUp& e) { return fmt::format("worker {} up", e.serial); }
+  std::string operator()(const event::WorkerUsed& e) { return fmt::format("worker {} works", e.serial); }
   std::string operator()(const event::LoadMeasured& e) {
     return fmt::format("load: cpu {:g}, run queue {:g}, memory {:g}", e.sample.cpu, e.sample.run_queue,
                        e.sample.memory);

@@ -1,5 +1,7 @@
 #include "transport/sim/node/sim_driver.hpp"
 
+#include "core/protocol/topics/subscription_note.hpp"
+
 #include <stdexcept>
 #include <utility>
 
@@ -34,6 +36,7 @@ SimDriver::SimDriver(Site site, std::unique_ptr<CorePort> core, std::unique_ptr<
                .transport = *transport_,
                .process = *this,
                .callbacks = callbacks_,
+               .subscriptions = *site_.subscriptions,
                .probe = this} {}
 
 void SimDriver::start(SimWorkers& workers) {
@@ -102,7 +105,7 @@ runtime::NodeProcess::LocalWorker SimDriver::find_local(std::string_view id, std
 }
 
 void SimDriver::ask_store(store::Request&& request) {
-  auto* const to = store::is_about_notes(request) ? site_.notes : site_.children;
+  auto* const to = protocol::is_for_own_notes(request) ? site_.notes : site_.children;
   // A real node refuses such a configuration at its start. A shrunk plan can have one.
   if (to == nullptr) throw std::invalid_argument("a durable static child needs a store");
   to->ask_any(request, [this, request](store::Answer answer) {

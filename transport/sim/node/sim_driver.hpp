@@ -32,6 +32,7 @@ class SimDriver final : private runtime::NodeProcess,
     store::Store* children;          ///< may be null
     store::Store* notes;             ///< may be null
     SimRegistryFile* registry_file;  ///< may be null
+    std::shared_ptr<const CurrentSubscriptions> subscriptions;
     Rng rng;
     std::function<void(const protocol::Event&)> on_event;
     std::function<void(const protocol::Effect&)> on_effect;

@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include "core/base/hash.hpp"
+#include "core/protocol/topics/subscription_note.hpp"
 
 namespace processhub::sim {
 namespace {
@@ -47,6 +48,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   stops_ = false;
   open_stores();
   const auto workers_rng = rng_.fork();
+  subscriptions_ = std::make_shared<CurrentSubscriptions>(config_.subscriptions);
   auto core = services_.make_core(identity(), config_);
   driver_ = std::make_unique<SimDriver>(
       site(), std::move(core),
@@ -57,7 +59,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   };
   workers_ = std::make_unique<SimWorkers>(WorkerSite{
       services_.scheduler, workers_rng, services_.faults, config_, id_, services_.log, driver_->ingress(),
-      [this] { return clock_.now(); }, &views_, store_, services_.classes, report});
+      [this] { return clock_.now(); }, &views_, store_, services_.classes, report, subscriptions_});
   services_.observer.on_life(*this);
   driver_->start(*workers_);
   loop_.wake();
@@ -68,6 +70,12 @@ protocol::Identity SimNode::identity() {
   if (store_) identity.store = store_->id();
   identity.pools = services_.pools;
   identity.notes = read_notes();
+  identity.subscriptions = subscriptions_;
+  if (store_) {
+    const std::string name(protocol::kSubscriptionNote);
+    identity.subscription_note =
+        services_.store->referee.judge(store::ReadNotes{name}, services_.scheduler.now()).notes[name];
+  }
   if (const auto* types = user_types()) offer_types(*types, config_, identity);
   identity.started_at = services_.scheduler.now();
   if (store_) identity.store_admits = std::bind_front(&SimStore::admit, store_.get());
@@ -87,6 +95,7 @@ SimDriver::Site SimNode::site() {
       .children = store_.get(),
       .notes = (open_crash_file_ ? open_crash_file_ : store_).get(),
       .registry_file = registry_file_.get(),
+      .subscriptions = subscriptions_,
       .rng = Rng(rng_).fork(),
       .on_event = [this](const protocol::Event& event) { services_.observer.on_event(*this, event); },
       .on_effect = [this](const protocol::Effect& effect) { services_.observer.on_effect(*this, effect); }};

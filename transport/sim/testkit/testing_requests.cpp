@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/api/idempotency.hpp"
+#include "core/api/longest_leave.hpp"
 #include "core/api/sending.hpp"
 #include "transport/sim/testkit/testing_impl.hpp"
 
@@ -138,7 +139,7 @@ Result<void> Cluster::leave(std::string_view node) {
   const auto pending = begin_leave(node);
   // The last words are said when the request has been answered.
   wait([&] { return pending.ready() && !runs(node); },
-       impl_->node(node).config().drain_timeout + sim::SafetyChecks::kFarewell);
+       longest_leave(impl_->node(node).config()) + sim::SafetyChecks::kFarewell);
   return pending.ready() ? without_value(pending.result()) : unanswered("leave", node);
 }
 

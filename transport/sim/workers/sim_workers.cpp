@@ -50,7 +50,8 @@ SimWorkers::SimWorkers(WorkerSite site)
 }
 
 runtime::WorkerEngine::Options SimWorkers::engine_options() {
-  runtime::WorkerEngine::Options options{.self = site_.self, .store = site_.store};
+  runtime::WorkerEngine::Options options{
+      .self = site_.self, .store = site_.store, .subscriptions = site_.subscriptions};
   if (site_.classes != nullptr) {
     options.recreates_workflows = site_.classes->rebuild;
     options.find_class = [types = site_.classes->of(site_.self.name())](const std::string& type) {

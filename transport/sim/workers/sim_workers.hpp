@@ -59,6 +59,7 @@ struct WorkerSite {
   std::shared_ptr<store::Store> store{};  ///< null: the cluster has none
   const UserClasses* classes = nullptr;   ///< null: those of test_workers.hpp
   std::function<void(protocol::LogLevel, std::string)> report{};
+  std::shared_ptr<const CurrentSubscriptions> subscriptions{};
 };
 
 class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort {

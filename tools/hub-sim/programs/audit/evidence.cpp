@@ -74,10 +74,10 @@ Saved Evidence::released(const Action& action) const {
   return is_transaction(run) && has_failed(run) ? Saved::no : saved(*action.origin);
 }
 
-/// "Only a node that has the section sends the copies." Such a node refuses publish_confirmed, but "A node
-/// that knows no member with the section cannot refuse".
+/// "A node without a store applies only its own sections." It refuses publish_confirmed, but "A node that
+/// knows no member with the section cannot refuse".
 bool Evidence::may_miss_subscription(const Action& send) const {
-  if (!recorder.is_routed(send) || !recorder.has_unsubscribed_node()) return false;
+  if (!recorder.is_routed(send) || !recorder.has_unsubscribed_node() || is_calm) return false;
   if (send.node != "client" && !recorder.lacks_subscriptions(send.node)) return false;
   const auto misses_a_member = [&](const Action& join) {
     const auto is_before = [&](const Action& leave) {
