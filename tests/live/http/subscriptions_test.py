@@ -93,15 +93,14 @@ class ToolsTest(SubscriptionsTest):
         self.assertEqual(process.stderr.readline(), f'hubctl: subscribed to {pattern}\n')
         return process
 
-    def test_a_node_without_the_section_is_named_and_confirms_nothing(self):
+    def test_a_node_without_the_section_publishes_for_it(self):
         self.start_shop()
         self.start_shop(name='b', sections='')
-        self.assert_fails(1, 'b lacks a durable subscription', 'publish', 'sales.tea', 'add', '{"cents": 1}')
-        self.assertRegex(self.doctor(), "subscription 'log' is missing or differs on b")
+        self.hubctl('publish', 'sales.tea', 'add', '{"cents": 1}')
         with processhub.Client(self.addresses['b']) as client:
-            client.publish('sales.tea', 'add', {'cents': 1})
-        eventually(lambda: 'for the durable receiver' in self.log('a'))
-        self.assertEqual(self.hubctl('messages'), [])
+            client.publish('sales.tea', 'add', {'cents': 2})
+        eventually(lambda: self.read('till/log') in ([1, 2], [2, 1]))
+        eventually(lambda: self.read('order/tea')['cents'] == 3)
 
     def test_hubctl_publishes_subscribes_and_lists_the_listeners(self):
         for name in 'ab':

@@ -246,7 +246,7 @@ bool Evidence::may_be_failed(int number) const {
 bool Evidence::is_steady(int number, Moment from) const {
   if (may_be_failed(number)) return false;
   if (recorder.is_entity(number)) return !may_be_removed(number, from, true);
-  // If "two nodes at the same moment, start the same id, both succeed. The cluster keeps one child".
+  // If "two nodes at the same moment, start the same id, both succeed", and one of the children stays.
   const auto is_rival = [&](const Object& one) {
     return one.worker == number && one.child != remainders[number].child && one.ended > from;
   };
