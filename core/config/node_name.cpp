@@ -1,4 +1,4 @@
-#include "core/config/node_name.hpp"
+#include "core/api/node_name.hpp"
 
 #include <algorithm>
 

@@ -5,12 +5,12 @@
 #include <set>
 
 #include "core/api/host_counts.hpp"
+#include "core/api/node_name.hpp"
 #include "core/api/subscriptions.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/draft.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/hook_options.hpp"
-#include "core/config/node_name.hpp"
 #include "core/config/option_table.hpp"
 
 namespace processhub::config {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "core/api/longest_leave.hpp"
+#include "core/api/node_name.hpp"
 #include "core/api/requests.hpp"
 #include "core/api/subscriptions.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/host_name.hpp"
-#include "core/config/node_name.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/hosts/os/host_command.hpp"
 #include "core/runtime/identity.hpp"

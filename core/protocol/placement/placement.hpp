@@ -108,6 +108,7 @@ class Placement final : private ReservationEvents {
   void evaluate_activation(Child& child, LocalChild* local);
   Step judge(const Child& child, LocalChild& local);
   void carry_out(const Step& step, Child& child);
+  void await_role(Child& child);
   void stop(const Child& child, const Step& step);
   void show(const Child& child, InstanceState state, std::uint64_t epoch, std::uint32_t restarts = 0);
   void ask_for(Child& child, NodeId from);

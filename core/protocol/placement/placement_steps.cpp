@@ -96,7 +96,6 @@ Step Placement::judge(const Child& child, LocalChild& local) {
 
 void Placement::carry_out(const Step& step, Child& child) {
   auto* local = supervisor_.find(child.uid);
-  const auto& id = child.spec->spec.id;
   PH_CHECK(local != nullptr || !needs_worker(step.act));
   table_check_.on_step(child.uid, step.act);
   switch (step.act) {
@@ -114,10 +113,8 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::ask:
       return !moves_.contains(child.uid) && conflicts_.is_contested(child) ? wait(child)
                                                                            : ask_for(child, step.node);
-    case Act::await_role:  // until then this is no move: it would take the place of one
-      end_move(child.uid);
-      handover_.decline(child.uid);  // a state that is here may come from the node that is to take the role
-      return wait(child);
+    case Act::await_role:
+      return await_role(child);
     case Act::activate:
       return handover_.activate(*local);
     case Act::stop:
@@ -141,7 +138,7 @@ void Placement::carry_out(const Step& step, Child& child) {
         return registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));
       return show(child, InstanceState::failed, child.highest_epoch());
     case Act::release_unheard:  // or a new owner who knows of no later epoch would wait for this node
-      if (!child.owners().empty()) news_.forwarded(id, child.owners()[0]);
+      if (!child.owners().empty()) news_.forwarded(child.spec->spec.id, child.owners()[0]);
       return show(child, InstanceState::released, 1);
     case Act::release_row:
       return show(child, InstanceState::released, instances(child).own()->epoch,
@@ -156,6 +153,12 @@ void Placement::carry_out(const Step& step, Child& child) {
       facts_.ask_for_last_words(child);
       return wait(child);
   }
+}
+
+void Placement::await_role(Child& child) {
+  end_move(child.uid);           // until then this is no move: it would take the place of one
+  handover_.decline(child.uid);  // a state that is here may come from the node that is to take the role
+  wait(child);
 }
 
 void Placement::stop(const Child& child, const Step& step) {

@@ -1,7 +1,7 @@
 // The default name of a node, and how its peers recognize one.
 #include <doctest/doctest.h>
 
-#include "core/config/node_name.hpp"
+#include "core/api/node_name.hpp"
 #include "core/protocol/membership/absences.hpp"
 
 namespace default_name_test {
