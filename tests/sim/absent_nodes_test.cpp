@@ -7,11 +7,6 @@ using namespace probe_cluster;
 
 namespace {
 
-void leave(ProbeCluster& lab, const std::string& name) {
-  lab.cluster.leave(name);
-  REQUIRE(lab.cluster.run_until([&] { return !lab.cluster.node(name).running(); }, 1min));
-}
-
 HubConfig with_majority(int initial_size) {
   return {
       .partition_tolerance = {"majority_quorum", {{"initial_cluster_size", std::to_string(initial_size)}}}};
@@ -43,7 +38,7 @@ TEST_CASE("takeover_delay: the children of a lost node wait for its restart, but
 TEST_CASE("takeover_delay: a graceful leave moves its children at once") {
   ProbeCluster lab({.config = {.takeover_delay = 20s}});
   lab.start({.id = "p"});
-  leave(lab, lab.runs_on("p").at(0));
+  lab.leave(lab.runs_on("p").at(0));
   CHECK(lab.runs_on("p").size() == 1);
 }
 
@@ -71,7 +66,7 @@ TEST_CASE("majority_quorum: with a size of three, five nodes scale down to two")
     ProbeCluster lab({.nodes = {"a", "b", "c", "d", "e"}, .config = with_majority(3)});
     lab.start({.id = "p"});
     REQUIRE(lab.outcome(lab.call("a", "p", Append{"kept"})) == "ok");
-    for (const auto* name : {"e", "d", "c"}) at_once ? void(lab.cluster.leave(name)) : leave(lab, name);
+    for (const auto* name : {"e", "d", "c"}) at_once ? void(lab.cluster.leave(name)) : lab.leave(name);
     lab.cluster.run_for(20s);
     CHECK(lab.cluster.node("a").view().seats.size() == 3);
     lab.cluster.run_for(2min);
@@ -85,7 +80,7 @@ TEST_CASE("majority_quorum: two nodes restart in turn without losing their quoru
   lab.start({.id = "p"});
   REQUIRE(lab.outcome(lab.call("a", "p", Append{"kept"})) == "ok");
   for (const auto* name : {"a", "b"}) {
-    leave(lab, name);
+    lab.leave(name);
     lab.cluster.run_for(5s);
     lab.cluster.restart(name);
     lab.cluster.run_for(5s);
@@ -101,7 +96,7 @@ TEST_CASE("majority_quorum: after a graceful stop of all nodes, old names and ne
         CAPTURE(at_once);
         CAPTURE(names.front());
         ProbeCluster lab({.config = with_majority(size)});
-        for (const auto& name : lab.nodes) at_once ? void(lab.cluster.leave(name)) : leave(lab, name);
+        for (const auto& name : lab.nodes) at_once ? void(lab.cluster.leave(name)) : lab.leave(name);
         lab.cluster.run_for(20s);
         for (const auto& name : names) lab.cluster.add_node(name, names);
         lab.cluster.run_for(10s);
@@ -133,9 +128,9 @@ TEST_CASE("a file that all new nodes bring applies without hubctl forget") {
   };
   for (const auto* name : {"a", "b"}) boot(name, {"kept", "removed"});
   boot("x", {"kept"});
-  leave(lab, "a");
+  lab.leave("a");
   boot("y", {"kept"});
-  leave(lab, "b");
+  lab.leave("b");
   lab.cluster.run_for(1min);
   CHECK(lab.runs_on("removed").size() == 1);
   lab.cluster.run_for(2min);

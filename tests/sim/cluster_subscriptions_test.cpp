@@ -18,10 +18,6 @@ struct Shop : ProbeCluster {
       if (!to.empty()) config.subscriptions.push_back({"sales", "sales", "append", "entity/" + to});
     });
   }
-  void leave(const std::string& name) {
-    cluster.leave(name);
-    REQUIRE(cluster.run_until([&] { return !cluster.node(name).running(); }, 30s));
-  }
   /// The receivers that a publication at this node has reached, or its error.
   std::string publish(const std::string& node) {
     cluster.run_for(5s);

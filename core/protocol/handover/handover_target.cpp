@@ -174,9 +174,7 @@ void Handover::say_ready(const Uid& uid, Incoming& in) {
 
 /// It can neither stay at its source nor be told to try again there.
 bool Handover::must_leave(NodeId source) const {
-  const auto member = membership_.members().find(source);
-  return !plan_.cold_if_refused && member != membership_.members().end() &&
-         member->second.record.status == MemberStatus::leaving;
+  return !plan_.cold_if_refused && membership_.is_leaving(source);
 }
 
 void Handover::on_prepare_failed(const LocalChild& local, const std::string& why, bool state_refused) {

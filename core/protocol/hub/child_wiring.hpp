@@ -22,7 +22,7 @@ class ChildWiring final : public ChildEvents {
   // -- Registry::Listener
   void on_child_changed(Child& child) override;
   void on_child_going(const Child& child) override {
-    if (child.loses || child.loser != kNoSlot) hub_.calls.look_again(child.spec->spec.id);
+    if (child.has_rival()) hub_.calls.look_again(child.spec->spec.id);
     hub_.placement.on_child_going(child);
     hub_.requests.stopping().on_child_going(child);
     hub_.durables.erasures().on_going(child);

@@ -90,9 +90,8 @@ void Departure::await_verdict() {
 }
 
 bool Departure::nobody_stays() const {
-  return std::ranges::all_of(membership_.up_peers(), [this](NodeId peer) {
-    return membership_.members().at(peer).record.status == MemberStatus::leaving;
-  });
+  return std::ranges::all_of(membership_.up_peers(),
+                             [this](NodeId peer) { return membership_.is_leaving(peer); });
 }
 
 /// To say that it leaves.

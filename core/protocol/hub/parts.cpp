@@ -1,6 +1,7 @@
 #include "core/protocol/hub/parts.hpp"
 
 #include "core/api/system_messages.hpp"
+#include "core/base/sorted.hpp"
 #include "core/protocol/cluster_options.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 
@@ -34,12 +35,9 @@ bool restart_here(Parts& hub, const std::string& id, Token token) {
 
 /// Adds the offers that depend on more than the node's types.
 Identity with_offers(Identity identity, const StrategySet& strategies) {
-  const auto offer = [&](std::string_view name) {
-    if (auto& types = identity.types)
-      types->insert(std::ranges::upper_bound(*types, hash64(name)), hash64(name));
-  };
-  if (strategies.migration->plan().hand_over_state) offer(kHandoverOffer);
-  if (identity.subscription_note) offer(kSubscriptionNoteOffer);
+  auto& types = identity.types;
+  if (types && strategies.migration->plan().hand_over_state) insert_sorted(*types, hash64(kHandoverOffer));
+  if (types && identity.subscription_note) insert_sorted(*types, hash64(kSubscriptionNoteOffer));
   return identity;
 }
 

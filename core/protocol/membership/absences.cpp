@@ -56,9 +56,7 @@ void Absences::set_gone_at(NodeId node, Time when) {
   due_ = std::min(due_, gone_at);
 }
 
-void Absences::on_left(NodeId node) {
-  set_gone_at(node, ctx_.now + kIntervalsAfterLeave * Duration(ctx_.config.purge_interval));
-}
+void Absences::on_left(NodeId node) { set_gone_at(node, ctx_.now + patience_after_leave()); }
 
 bool Absences::give_up(NodeId node) {
   const bool was_gone = is_gone(node);
@@ -95,7 +93,7 @@ std::vector<NodeId> Absences::take_gone() {
 
 /// A node that was no member here is dropped when all that referred to it has had time to change.
 bool Absences::purge() {
-  const auto long_ago = ctx_.now - kIntervalsAfterLeave * Duration(ctx_.config.purge_interval);
+  const auto long_ago = ctx_.now - patience_after_leave();
   std::erase_if(absent_, [&](const auto& one) {
     return members_.superseded(one.first) ||
            (members_.find(one.first) == nullptr && one.second.gone_at < long_ago);

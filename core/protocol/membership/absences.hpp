@@ -53,6 +53,9 @@ class Absences {
     bool is_reported = false;
     bool is_unlisted = false;
   };
+  Duration patience_after_leave() const {
+    return kIntervalsAfterLeave * Duration(ctx_.config.purge_interval);
+  }
   Time gone_since(NodeId node) const;
   void set_gone_at(NodeId node, Time when);
 

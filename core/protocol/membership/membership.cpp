@@ -65,25 +65,23 @@ void Membership::start() {
 /// its clock went back, or is a second process of that name, which may still introduce itself.
 void Membership::end_other_lives(NodeId node) {
   const auto now = members_.all().find(node);
-  for (auto it = std::next(now); it != members_.all().end() && it->first.name() == node.name(); ++it) {
-    auto& [id, m] = *it;
-    m.is_outlived = true;
-    if (m.record.pub != now->second.record.pub && !publishes(m.record.pub))
-      ctx_.emit(effect::Unsubscribe{m.record.pub});
-    links_.close(id);
-  }
-  for (auto it = now; it != members_.all().begin() && std::prev(it)->first.name() == node.name();) {
-    auto& [id, m] = *--it;
-    if (m.liveness != Liveness::down) m.down_since = ctx_.now;
-    m.liveness = Liveness::left;
+  const auto outlive = [&](Member& m) {
     m.is_outlived = true;
     // A life that comes back at the same address is subscribed to already.
     if (m.record.pub != now->second.record.pub && !publishes(m.record.pub))
       ctx_.emit(effect::Unsubscribe{m.record.pub});
+    links_.close(m.record.id);
+  };
+  for (auto it = std::next(now); it != members_.all().end() && it->first.name() == node.name(); ++it)
+    outlive(it->second);
+  for (auto it = now; it != members_.all().begin() && std::prev(it)->first.name() == node.name();) {
+    auto& [id, m] = *--it;
+    if (m.liveness != Liveness::down) m.down_since = ctx_.now;
+    m.liveness = Liveness::left;
     ++changes_;
     view_.count(m);
     suspicions_.watch_no_more(id);
-    links_.close(id);
+    outlive(m);
   }
 }
 

@@ -99,6 +99,11 @@ class Membership final : private SuspicionEvents {
   bool has_left(NodeId node) const { return members_.has_left(node); }
   /// By itself, and no later life is known.
   bool said_leave(NodeId node) const { return members_.said_leave(node); }
+  /// Of another node, by its last record: it may have left by now.
+  bool is_leaving(NodeId node) const {
+    const auto* member = members_.find(node);
+    return member != nullptr && member->record.status == MemberStatus::leaving;
+  }
   /// Whether an absent node may return.
   const Absences& absences() const { return absences_; }
   /// Something that is stored refers to this node, so an operator can forget it although it is no member.

@@ -119,7 +119,7 @@ std::vector<Uid> Conflicts::on(NodeId from, const CopyVerdicts& m) {
 
 bool Conflicts::is_contested(const Child& child) const {
   if (child.durable() || mutated(Mutation::loser_stays)) return false;
-  if (child.loses || child.loser != kNoSlot) return true;
+  if (child.has_rival()) return true;
   return child.owners().size() == 1 && running_copies(child, membership_) > 1;
 }
 

@@ -113,9 +113,8 @@ bool Instances::comes_from_leaver() const {
   };
   const auto* last = child_.latest(is_source);
   return std::ranges::any_of(child_.entries(), [&](const Entry& e) {
-    const auto member = membership_.members().find(e.node);
     return is_source(e) && (e.listed() ? membership_.is_up(e.node) : &e == last) &&
-           member != membership_.members().end() && member->second.record.status == MemberStatus::leaving;
+           membership_.is_leaving(e.node);
   });
 }
 

@@ -137,7 +137,6 @@ class Quorum : private SeatVoteEvents {
   bool may_decide(const SeatChange& change) const;
   bool awaits_inherited_votes() const;
   bool is_vote_lost(NodeId voter) const;
-  bool is_leaving(NodeId peer) const;
   bool is_to_vote_out(NodeId voter) const;
   bool would_keep_vote() const;
   const std::pair<const NodeId, Peer>* successor_of(NodeId voter) const;

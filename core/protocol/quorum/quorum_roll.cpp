@@ -35,10 +35,6 @@ const std::pair<const NodeId, Quorum::Peer>* Quorum::successor_of(NodeId voter) 
   return peer != peers_.end() && counts(peer->first) ? &*peer : nullptr;
 }
 
-bool Quorum::is_leaving(NodeId peer) const {
-  return membership_.members().at(peer).record.status == MemberStatus::leaving;
-}
-
 /// It is here, and synced.
 bool Quorum::has_come(NodeId life) const {
   return life == ctx_.self() || (peers_.contains(life) && counts(life));
@@ -116,7 +112,7 @@ bool Quorum::owes_admission() const {
     return false;
   bool has_newcomer = false;
   for (const auto& [node, peer] : peers_) {
-    if (is_leaving(node)) continue;
+    if (membership_.is_leaving(node)) continue;
     if (has_seat(node) && !would_keep_vote()) return false;
     has_newcomer = has_newcomer || !has_seat(node);
   }
@@ -129,7 +125,7 @@ bool Quorum::would_keep_vote() const {
   for (const auto voter : roll_.counted()) {
     ++f.voters;
     if (voter == ctx_.self()) continue;
-    const bool leaves = has_come(voter) && is_leaving(voter);
+    const bool leaves = has_come(voter) && membership_.is_leaving(voter);
     if (!leaves || voter < ctx_.self()) ++f.remaining;
     if (has_come(voter) && !leaves) ++f.staying;
   }

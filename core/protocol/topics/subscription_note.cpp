@@ -2,17 +2,13 @@
 
 #include <algorithm>
 
+#include "core/base/sorted.hpp"
+
 namespace processhub::protocol {
 
 namespace {
 
 using StoredSection = SubscriptionNote::Section;
-
-template <class T>
-void insert_sorted(std::vector<T>& sorted, T item) {
-  if (const auto at = std::ranges::lower_bound(sorted, item); at == sorted.end() || *at != item)
-    sorted.insert(at, std::move(item));
-}
 
 void drop_gone_holders(StoredSection& section, const NoteFacts& f) {
   std::vector<NodeId> holders;

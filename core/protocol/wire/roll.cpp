@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/hash.hpp"
+#include "core/base/sorted.hpp"
 
 namespace processhub::protocol {
 namespace {
@@ -12,14 +13,6 @@ namespace {
 template <class T>
 bool holds(const std::vector<T>& ordered, const T& item) {
   return std::binary_search(ordered.begin(), ordered.end(), item);
-}
-
-template <class T>
-bool add(std::vector<T>& ordered, T item) {
-  const auto at = std::lower_bound(ordered.begin(), ordered.end(), item);
-  if (at != ordered.end() && *at == item) return false;
-  ordered.insert(at, std::move(item));
-  return true;
 }
 
 template <class T>
@@ -48,7 +41,7 @@ Roll Roll::of(std::vector<NodeId> voters, std::uint64_t resets) {
   out.resets = resets;
   // A life is there once: who forms the same set forms the same cluster.
   out.root = std::max<std::uint64_t>(1, hash64(std::to_string(resets) + ":" + listed(out.voters)));
-  for (const auto life : out.voters) add(out.former, std::string(life.name()));
+  for (const auto life : out.voters) insert_sorted(out.former, std::string(life.name()));
   return out;
 }
 
@@ -74,7 +67,7 @@ NodeId Roll::holder(std::string_view name) const {
 
 bool Roll::knew(std::string_view name) const { return holds(former, std::string(name)); }
 
-void Roll::note_former(const std::string& name) { add(former, name); }
+void Roll::note_former(const std::string& name) { insert_sorted(former, name); }
 
 std::uint64_t Roll::newest() const {
   std::uint64_t highest = 0;
@@ -94,7 +87,7 @@ Roll Roll::after(const SeatChange& change) const {
   take(out.voters, change.out);
   std::erase_if(out.left, [&](const LastWord& last) { return last.life == change.out; });
   for (auto& last : out.left) last.said = {};  // that was about the roll before
-  if (change.in) add(out.voters, change.in);
+  if (change.in) insert_sorted(out.voters, change.in);
   return out;
 }
 

@@ -126,6 +126,11 @@ struct ProbeCluster : Journal {
     const auto envelope = envelope_of(message_name<M>(), encode(message), {});
     REQUIRE(outcome(cluster.call(node, id, std::string(kSendMessage), encode(envelope), 10s)) == "ok");
   }
+  /// Waits until the node has ended.
+  void leave(const std::string& node) {
+    cluster.leave(node);
+    REQUIRE(cluster.run_until([&] { return !cluster.node(node).running(); }, 30s));
+  }
   /// Returns the worker's text, or the error code.
   std::string read(const std::string& node, const std::string& id, To to = {}) {
     const auto& operation = call(node, id, Read{}, 5s, to);

@@ -1,11 +1,10 @@
 #include "transport/sim/node/sim_driver.hpp"
 
-#include "core/protocol/topics/subscription_note.hpp"
-
 #include <stdexcept>
 #include <utility>
 
 #include "core/base/hash.hpp"
+#include "core/protocol/topics/subscription_note.hpp"
 #include "transport/sim/node/sim_client.hpp"
 
 namespace processhub::sim {
