@@ -40,7 +40,6 @@ struct StartProgress {
   bool only_prepared = false;  ///< on_start waits for resume
   bool up = false;             ///< on_start has returned
   bool state_refused = false;  ///< turn; its class could not read it
-  bool has_worked = false;     ///< turn; event::WorkerUsed is sent, or need not be
 };
 
 /// Whether the inline handlers of a worker keep to their time. One overrun may be the scheduler's doing, for
@@ -162,6 +161,8 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   const StartReason start_reason_;
 
  public:
+  bool has_worked = false;  ///< turn; event::WorkerUsed is sent, or need not be
+
   // -- written under the shard lock, read by any thread
   std::atomic<bool> stopping{false};
   std::atomic<std::uint32_t> handled{0};  ///< messages; only the turn writes it; wraps

@@ -61,7 +61,7 @@ class TurnScope {
 
 [[gnu::cold]] void note_work(WorkerCell& cell, const protocol::PostedMessage& message) {
   if (has_system_prefix(message.message)) return;
-  cell.begun.has_worked = true;
+  cell.has_worked = true;
   if (!cell.setup().entity) cell.engine().notify(protocol::event::WorkerUsed{cell.serial()});
 }
 
@@ -359,7 +359,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   }
   if (handler != nullptr && handler->transactional) [[unlikely]]
     return refuse_transaction(*cell_, message), true;
-  if (!cell_->begun.has_worked && (handler == nullptr || !handler->reads)) [[unlikely]]
+  if (!cell_->has_worked && (handler == nullptr || !handler->reads)) [[unlikely]]
     note_work(*cell_, message);
   note_handled(message);
   const auto measured = measure(message, handler);

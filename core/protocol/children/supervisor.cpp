@@ -182,8 +182,7 @@ bool Supervisor::restart(const Uid& uid) {
   }
   if (child->state != LocalState::running) return false;
   next_states_.erase(uid);
-  if (std::exchange(child->is_successor, false))
-    events_.on_prepare_failed(*child, "it is being restarted manually", false);
+  if (child->is_successor) fail_succession(*child, "it is being restarted manually", false);
   stop_to_renew(*child, StopReason::restart);
   return true;
 }
@@ -211,8 +210,7 @@ void Supervisor::move_to_host(LocalChild& child) {
   const auto isolated = isolated_.find(child.spec->spec.kind->type);
   if (isolated == isolated_.end()) return;
   if (child.is_entity()) return stop(child.uid, StopReason::move, isolated->second);
-  if (std::exchange(child.is_successor, false))
-    events_.on_prepare_failed(child, "it moves into a host", false);
+  if (child.is_successor) fail_succession(child, "it moves into a host", false);
   child.reason = RunReason::move;
   stop_to_renew(child, StopReason::move, isolated->second);
 }
@@ -352,7 +350,8 @@ void Supervisor::on(const event::RoleTaken& taken) {
 
 /// Its worker has taken the role, or its next life starts with it.
 void Supervisor::end_demotion(LocalChild& child) {
-  if (std::exchange(child.demoting, false)) child.role = Role::passive;
+  if (child.demoting) child.role = Role::passive;
+  child.demoting = false;
 }
 
 Duration Supervisor::crash_window(const LocalChild& child) const {

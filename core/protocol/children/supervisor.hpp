@@ -49,17 +49,17 @@ struct LocalChild {
   Role role = Role::active;
   LocalState state = LocalState::starting;
   StopReason stop_reason = StopReason::user;
-  bool unseen = false;              ///< a first start: no row until it runs
-  bool only_prepared = false;       ///< nobody else knows of it
-  bool renewed = false;             ///< it stops to start again
-  bool demoting = false;            ///< its worker was told, and has not taken the role yet
-  bool ended = false;               ///< by itself, and for good: what belongs to it ends first
-  bool resting = false;             ///< for a move: it stops as soon as it has nothing open
-  bool is_tried_elsewhere = false;  ///< it has failed, and another owner would start it again
-  bool may_defer_moves = false;     ///< its worker is asked before a planned move
-  bool consented = false;           ///< to the move that begins; the worker is asked again when it freezes
-  bool hosted = false;              ///< its present worker is
-  bool is_successor = false;        ///< it is passive, and is to follow the active instance
+  bool renewed = false;                 ///< it stops to start again
+  bool unseen : 1 = false;              ///< a first start: no row until it runs
+  bool only_prepared : 1 = false;       ///< nobody else knows of it
+  bool demoting : 1 = false;            ///< its worker was told, and has not taken the role yet
+  bool ended : 1 = false;               ///< by itself, and for good: what belongs to it ends first
+  bool resting : 1 = false;             ///< for a move: it stops as soon as it has nothing open
+  bool is_tried_elsewhere : 1 = false;  ///< it has failed, and another owner would start it again
+  bool may_defer_moves : 1 = false;     ///< its worker is asked before a planned move
+  bool consented : 1 = false;     ///< to the move that begins; the worker is asked again when it freezes
+  bool hosted : 1 = false;        ///< its present worker is
+  bool is_successor : 1 = false;  ///< it is passive, and is to follow the active instance
   Retirement retirement = Retirement::none;
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
@@ -261,6 +261,7 @@ class Supervisor {
                      effect::Teardown teardown = effect::Teardown::full);
   void move_to_host(LocalChild& child);
   void renew(LocalChild& child, event::WorkerDown& down);
+  void fail_succession(LocalChild& child, const std::string& why, bool state_refused);
   bool refuses_state(LocalChild& child, const event::WorkerDown& down);
   void set_next_state(const Uid& uid, NextState state);
   void launch(LocalChild& child, StartReason reason);

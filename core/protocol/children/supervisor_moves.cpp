@@ -33,7 +33,8 @@ void Supervisor::stop_at_rest(const Uid& uid, bool patient) {
   if (child == nullptr || !(awaits_handlers(*child) || child->consented) ||
       child->state != LocalState::running)
     return stop(uid, StopReason::move);
-  if (std::exchange(child->resting, true)) return;
+  if (child->resting) return;
+  child->resting = true;
   freeze(*child, false, Urgency::serves);
   resting_.try_emplace(child->serial, Rest{ctx_.now}).first->second.patient = patient;
   enter(child->serial, Rest::Phase::serving, kServesOn);
@@ -259,12 +260,17 @@ void Supervisor::end_succession(const Uid& uid) {
   if (auto* child = find(uid)) child->is_successor = false;
 }
 
+void Supervisor::fail_succession(LocalChild& child, const std::string& why, bool state_refused) {
+  child.is_successor = false;
+  events_.on_prepare_failed(child, why, state_refused);
+}
+
 /// A successor whose worker ends is none any more. True: it did not start with the state, and goes on without
 /// it; that is no crash of its own.
 bool Supervisor::refuses_state(LocalChild& child, const event::WorkerDown& down) {
-  if (!std::exchange(child.is_successor, false)) return false;
+  if (!child.is_successor) return false;
   next_states_.erase(child.uid);
-  events_.on_prepare_failed(child, down.why, down.state_refused);
+  fail_succession(child, down.why, down.state_refused);
   return child.state == LocalState::starting && down.exit == WorkerExit::start_failed;
 }
 
