@@ -95,8 +95,8 @@ TEST_CASE("systemd: a node says when it has joined, how it is, that it reloads a
   CHECK(std::count_if(reload, told.end(), is("READY=1")) == 1);
 
   CHECK(cluster.terminate("a") == 0);
-  // 7 s to drain, 5 s for the workers, 10 s for the rest.
-  CHECK(systemd.count("STOPPING=1\nEXTEND_TIMEOUT_USEC=22000000") == 1);
+  // 7 s to drain, 1.8 s for a silent member, 5 s for the workers, 10 s for the rest.
+  CHECK(systemd.count("STOPPING=1\nEXTEND_TIMEOUT_USEC=23800000") == 1);
 }
 
 TEST_CASE("systemd: a stop timeout that is shorter than drain_timeout is warned of") {
