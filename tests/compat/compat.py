@@ -241,7 +241,8 @@ def roll_with_default_options(folder, old, new):
 
 def roll_under_majority(folder, old, new):
     folder.mkdir()
-    (folder / 'node.ini').write_text(f'store = sqlite:{folder}/store.db\npartition_tolerance = majority_quorum\n'
+    (folder / 'node.ini').write_text(f'store = sqlite:{folder}/store.db\n'
+                                     'partition_tolerance = majority_quorum\n'
                                      '[partition_tolerance]\ninitial_cluster_size = 3\n')
     cluster = Cluster(folder, '--config', folder / 'node.ini', has_names=False)
     a = cluster.endpoints['a']

@@ -173,9 +173,10 @@ ROOTS = st.one_of(KINDS, UNIONS, st.builds(with_codec, KINDS, DECLARATIONS),
 FIELD_NAMES = Kind(str, st.sampled_from(['value', 'visits', 'a']))
 BARE_VALUES = KINDS | st.builds(mapping, st.just(dict), st.just(FIELD_NAMES), KINDS)
 # The class of each level of a nested dict. Only the last level can count.
-DICT_LEVELS = st.tuples(st.lists(st.sampled_from([dict, collections.OrderedDict, collections.defaultdict]), max_size=3),
-                        st.sampled_from([dict, collections.Counter, collections.defaultdict])).map(
-                            lambda levels: [*levels[0], levels[1]])
+DICT_LEVELS = st.builds(
+    lambda outer, last: [*outer, last],
+    st.lists(st.sampled_from([dict, collections.OrderedDict, collections.defaultdict]), max_size=3),
+    st.sampled_from([dict, collections.Counter, collections.defaultdict]))
 DICT_KEYS = 'ab'
 
 
