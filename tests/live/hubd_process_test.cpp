@@ -184,6 +184,24 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
   CHECK(run_hubd({"--check", good, "--cluster", "tcp://127.0.0.1:1"}).exit == 1);
 }
 
+TEST_CASE("--check takes the default name that a start would take") {
+  ProcessCluster cluster;
+  const auto file = cluster.directory().write("node.ini", "[hub]\nid = " + cluster.hub_id() + "\n");
+  for (const auto* quorum : {"majority_quorum", "dynamic_quorum"}) {
+    const auto on = [&](const char* listen) {
+      return run_hubd({"--check", file, "--partition_tolerance", quorum, "--listen", listen});
+    };
+    const auto fixed = on("tcp://127.0.0.1:7001");
+    CHECK_MESSAGE(fixed.exit == 0, fixed.err);
+    CHECK(on("tcp://127.0.0.1:0").err.contains("needs a name that outlasts a restart"));
+  }
+
+  cluster.start("127.0.0.1-7001");
+  const auto seed = cluster.endpoint("127.0.0.1-7001");
+  const auto twin = run_hubd({"--check", file, "--listen", "tcp://127.0.0.1:7001", "--cluster", seed});
+  CHECK_MESSAGE(twin.out.contains(" once the node '127.0.0.1-7001' at " + seed), twin.out, twin.err);
+}
+
 TEST_CASE("a value of megabytes is not printed whole, whichever option has it") {
   const live::TempDir folder;
   for (const std::string key : {"distribution = ", "log_level = ", "plugin = ", "store = ", "store = sqlite:",

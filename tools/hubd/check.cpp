@@ -9,6 +9,7 @@
 #include "core/api/entity_declarations.hpp"
 #include "core/api/host_counts.hpp"
 #include "core/api/msgpack_json.hpp"
+#include "core/api/node_name.hpp"
 #include "core/api/store_id.hpp"
 #include "core/api/subscriptions.hpp"
 #include "core/base/text/strings.hpp"
@@ -36,8 +37,14 @@ std::string on_free_port(const std::string& address) {
   return address.empty() ? address : address.substr(0, address.rfind(':')) + ":0";
 }
 
+/// The name that a start would take. It is empty if each start draws another.
+std::string stable_name_of(const HubConfig& hub) {
+  return hub.name.empty() ? config::name_of_address(hub) : hub.name;
+}
+
 /// What neither joins, nor runs, nor stores, nor tells anything.
 HubConfig silent(HubConfig hub) {
+  hub.name = stable_name_of(hub);
   hub.listen = on_free_port(hub.listen);
   hub.pub_listen = on_free_port(hub.pub_listen);
   hub.gateway = on_free_port(hub.gateway);
@@ -270,8 +277,9 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
     return {ErrorCode::invalid,
             "hub.id: " + address + " is a node of hub '" + id + "', and here it is " + ours};
   }
+  const auto name = stable_name_of(*hub);
   // An earlier version has no such verb, and no keys that are for one node.
-  const auto asked = ask(*cluster, "admits", {{"name", hub->name}});
+  const auto asked = ask(*cluster, "admits", {{"name", name}});
   if (!asked && asked.error().code != ErrorCode::refused) return asked.error();
   const auto admits = asked ? *asked : Json::object();
   if (admits.contains("refusal")) return {ErrorCode::invalid, admits.value("refusal", "")};
@@ -285,7 +293,7 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
   if (!children) return children.error();
   const auto namesake = admits.value("namesake", "");
   return "hub '" + id + "' would be admitted by " + std::string(cluster->node().name()) + " at " + address +
-         (namesake.empty() ? "" : " once the node '" + hub->name + "' at " + namesake + " has ended") +
+         (namesake.empty() ? "" : " once the node '" + name + "' at " + namesake + " has ended") +
          (differs.empty() ? "" : ", and adopt its options: " + differs) + *children;
 }
 
