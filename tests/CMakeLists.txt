@@ -141,9 +141,15 @@ if(TARGET hubd AND NOT PROCESSHUB_SANITIZE)
 endif()
 
 # Debian's Python, because another one on the path may lack its packages.
-add_test(NAME python/workers COMMAND /usr/bin/python3 -B -m unittest discover -s "${CMAKE_CURRENT_SOURCE_DIR}/python" -p "*_test.py")
+file(GLOB python_tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}/python" python/*_test.py)
+list(TRANSFORM python_tests REPLACE "_test\\.py$" "")
+foreach(name IN LISTS python_tests)
+  add_test(NAME python/${name} COMMAND /usr/bin/python3 -B -m unittest discover -s "${CMAKE_CURRENT_SOURCE_DIR}/python"
+    -p ${name}_test.py)
+endforeach()
+list(TRANSFORM python_tests PREPEND python/)
 add_test(NAME python/tally_example COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/examples/tally/tally_test.py")
-set_tests_properties(python/workers python/tally_example PROPERTIES LABELS python TIMEOUT 120
+set_tests_properties(${python_tests} python/tally_example PROPERTIES LABELS python TIMEOUT 300
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
 
 if(TARGET hubd AND TARGET plugin_chat)

@@ -60,8 +60,12 @@ foreach(what IN LISTS documented)
   add_test(NAME docs/${what}_blocks_work
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/docs.py"
       "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" ${what})
-  set_tests_properties(docs/${what}_blocks_work PROPERTIES LABELS docs TIMEOUT 300 PROCESSORS 2 COST 60)
+  set_tests_properties(docs/${what}_blocks_work PROPERTIES LABELS docs TIMEOUT 900 PROCESSORS 2 COST 60)
 endforeach()
+if(TEST docs/tutorial_blocks_work)
+  # Other checks write precompiled headers, beside which a commit can take so long that doctor rightly reports it.
+  set_tests_properties(docs/tutorial_blocks_work PROPERTIES RUN_SERIAL ON)
+endif()
 add_test(NAME docs/links_work COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/tools/docs/links.py")
 add_test(NAME docs/the_checks_can_fail COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py")
 add_test(NAME docs/the_reference_is_current

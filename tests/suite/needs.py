@@ -21,8 +21,8 @@ TOOLS = {
 
 # The targets and tools of all other tests. The first pattern that matches the name counts.
 OTHERS = {
-    'python/workers': ('', f'{PYTHON} python3-hypothesis python3-numpy mypy'),
-    'python/': ('', PYTHON),
+    'python/tally_example': ('', PYTHON),
+    'python/': ('', f'{PYTHON} python3-hypothesis python3-numpy mypy'),
     r'examples/(devices\w*)': (r'example_\1_test', 'libprotobuf-dev protobuf-compiler'),
     r'examples/(\w+)': (r'example_\1_test', ''),
     'live/network_demo': ('demo zmq-monitor', 'iproute2'),
