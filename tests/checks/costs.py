@@ -43,7 +43,11 @@ TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
          ("remote", "calls"): (2_000, 32_000), ("remote", "spread"): (2_000, 42_000),
          ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000),
          ("local", "workflow"): (50, 250), ("remote", "keyed"): (500, 3_500),
-         ("local", "publish"): (1_000, 4_000)}
+         **{("local", what): (1_000, 4_000) for what in ("publish", *BYSTANDERS)}}
+DEFAULT_TIMES = (2_000, 12_000)
+# The timers of six nodes, and the commits that renew leases, grow with the time that a run takes. So the run
+# with the smaller count lasts as long as the other one, and a slow machine counts no more than a fast one.
+EQUALLY_LONG = {("local", "client"), ("local", "workflow")}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
@@ -60,19 +64,23 @@ def number(text, pattern):
     return int(re.search(pattern, text, re.MULTILINE).group(1).replace(",", ""))
 
 
-def instructions_of(command):
-    return number(run(VALGRIND + command).stderr, r"I +refs: +([\d,]+)")
+def both_runs(tool, program, way):
+    """The runs with the smaller and the larger count."""
+    few, many = TIMES.get(way, DEFAULT_TIMES)
+    more = run([*tool, program, *way, str(many), "0"])
+    lasts = more.stdout.split()[2] if way in EQUALLY_LONG else "0"
+    return run([*tool, program, *way, str(few), lasts]), more
 
 
-def count(program, where, what, times):
-    command = [program, where, what, str(times)]
-    allocations = int(run(command).stdout.split()[0])
-    instructions = instructions_of(command)
-    if not may_trace():
-        return allocations, instructions, 0, 0
-    calls = run(STRACE + command).stderr
-    commits = number(calls, r"^ *(\d+) fdatasync$") if what == "workflow" else 0  # SQLite has one for each
-    return allocations, instructions, number(calls, r"^ *(\d+) total$"), commits
+def one_more(way, counts):
+    few, many = TIMES.get(way, DEFAULT_TIMES)
+    less, more = counts
+    return (more - less) / (many - few)
+
+
+def instructions_of(program, way):
+    return one_more(way, (number(one.stderr, r"I +refs: +([\d,]+)")
+                          for one in both_runs(VALGRIND, program, way)))
 
 
 @cache
@@ -85,21 +93,23 @@ def may_trace():
 
 
 def costs(program, way):
-    few, many = TIMES.get(way, (2_000, 12_000))
-    return [(more - less) / (many - few)
-            for less, more in zip(count(program, *way, few), count(program, *way, many))]
+    allocations = one_more(way, (int(one.stdout.split()[0]) for one in both_runs([], program, way)))
+    instructions = instructions_of(program, way)
+    if not may_trace():
+        return allocations, instructions, 0, 0
+    traces = [one.stderr for one in both_runs(STRACE, program, way)]
 
+    def calls(name):
+        return one_more(way, (number(trace, rf"^ *(\d+) {name}$") for trace in traces))
 
-def instructions_of_publication(program, what):
-    few, many = TIMES["local", "publish"]
-    less, more = (instructions_of([program, "local", what, str(times)]) for times in (few, many))
-    return (more - less) / (many - few)
+    # SQLite has one fdatasync for each commit.
+    return allocations, instructions, calls("total"), calls("fdatasync") if way[1] == "workflow" else 0
 
 
 def page_faults_of_echo(program):
     few, many = 50, 250
     defaults = {**os.environ, "GLIBC_TUNABLES": ""}
-    less, more = (int(run([program, "remote", "large", str(times)], defaults).stdout.split()[1])
+    less, more = (int(run([program, "remote", "large", str(times), "0"], defaults).stdout.split()[1])
                   for times in (few, many))
     return (more - less) / (many - few)
 
@@ -116,7 +126,7 @@ def main():
     program, exceeded = sys.argv[1], []
     with ThreadPoolExecutor(2) as pool:
         found = dict(zip(LIMITS, pool.map(lambda way: costs(program, way), LIMITS)))
-        beside = pool.map(lambda what: instructions_of_publication(program, what), BYSTANDERS)
+        beside = pool.map(lambda what: instructions_of(program, ("local", what)), BYSTANDERS)
         for way, counted in found.items():
             exceeded += [is_exceeded(' '.join(way), *one) for one in zip(COUNTED, counted, LIMITS[way])]
         most = round(found["local", "publish"][1] * MOST_GROWTH)
