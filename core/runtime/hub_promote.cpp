@@ -58,6 +58,7 @@ event::StartChildren brought_by(const runtime::HubNode& before, const runtime::L
 
 Result<void> Hub::Impl::promote(std::string name, std::string endpoint) {
   if (auto may = check_may_wait("promote()"); !may) return may;
+  if (name.empty()) return {ErrorCode::invalid, "promote: the name is empty"};
   return at_hub_priority([&] { return replace_node(std::move(name), std::move(endpoint)); });
 }
 

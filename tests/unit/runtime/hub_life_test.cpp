@@ -313,6 +313,7 @@ TEST_CASE("hub: a promote to an address that cannot be bound changes nothing") {
   auto hub = start();
   start_counter(hub, "c1", 5);
   CHECK_FALSE(hub.promote("grown-up", "tcp://127.0.0.1:99999"));
+  CHECK_FALSE(hub.promote("", "tcp://127.0.0.1:0"));
   CHECK(hub.node().name() == "alone");
   CHECK(hub.call<Total>("c1", Get{}, 10s).get());
 }
