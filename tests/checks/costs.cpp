@@ -201,15 +201,19 @@ void start_children(ph::Hub& hub, int count) {
   good(hub.start_children(std::move(specs)).get());
 }
 
-/// To children on five nodes in turn, so that the client has a connection to each.
+/// To children on five nodes in turn, so that the client has a connection to each. Each child gets several
+/// calls in a row, so that a call acknowledges the answer before it. On a slow machine, a node's next turn
+/// would come too late for that, and each answer would get an acknowledgement of its own.
 void call_as_a_client(ph::Hub& hub, int count) {
   constexpr int kChildren = 50;
+  constexpr int kInARow = 20;
   static std::vector<ph::Hub> others;
   for (const auto* name : {"c", "d", "e", "f"})
     if (!others.emplace_back(start(name, 1)).join(hub.endpoint()).get()) std::exit(1);
   start_children(hub, kChildren);
   auto client = good(ph::Client::connect({.nodes = {hub.endpoint()}}));
-  for (int i = 0; i < count; ++i) good(client.call<Total>("x-" + std::to_string(i % kChildren), Add{}).get());
+  for (int i = 0; i < count; ++i)
+    good(client.call<Total>("x-" + std::to_string(i / kInARow % kChildren), Add{}).get());
 }
 
 /// Sessions that say nothing after their hello. Real clients would add the counts of their own threads.
