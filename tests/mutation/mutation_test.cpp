@@ -284,6 +284,8 @@ TEST_CASE("the workloads of workflows and registry files find their bugs") {
   find_all(play_restarts);
 }
 
+TEST_CASE("nodes that boot alone and are replaced find their bugs") { find_all(play_churn); }
+
 TEST_CASE("a crowded node finds sent messages that calls starve") { find_all(play_crowded_node); }
 
 TEST_CASE("the model of votes finds who proposes without asking for earlier ones") { find_all(play_votes); }
