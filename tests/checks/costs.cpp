@@ -1,14 +1,12 @@
-// call_costs WHERE WHAT COUNT MS: does the same thing COUNT times, between two nodes in this process, and
-// lets the nodes idle until MS milliseconds have passed. It prints its allocations, page faults and
-// milliseconds. costs.py runs it under valgrind and strace with two counts; the difference is what one more
-// costs.
+// call_costs WHERE WHAT COUNT: does the same thing COUNT times, between two nodes in this process, which then
+// run until the standard input ends. costs.py runs it under valgrind and strace with two counts; the
+// difference is what one more costs.
 #include <poll.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <atomic>
-#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -20,7 +18,6 @@
 #include <semaphore>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <tuple>
 #include <vector>
 #include <zmq.hpp>
@@ -293,9 +290,9 @@ int main(int argc, char** argv) {
       {"publish", std::bind_front(publish_beside, Bystanders{})},
       {"publish+clients", std::bind_front(publish_beside, Bystanders{.clients = 1'000})},
       {"publish+patterns", std::bind_front(publish_beside, Bystanders{.patterns = 999})}};
-  const std::string_view mode = argc == 5 ? argv[2] : "";
+  const std::string_view mode = argc == 4 ? argv[2] : "";
   if (!modes.contains(mode)) {
-    std::fputs("call_costs local|remote WHAT COUNT MS, where WHAT is one of:", stderr);
+    std::fputs("call_costs local|remote WHAT COUNT, where WHAT is one of:", stderr);
     for (const auto& known : modes) std::fprintf(stderr, " %s", known.first.data());
     return std::fputs("\n", stderr), 2;
   }
@@ -310,13 +307,11 @@ int main(int argc, char** argv) {
   good(owner.ensure_child({.id = "c", .type = "counter", .durable = !store.empty()}).get());
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());
-  const auto began = std::chrono::steady_clock::now();
   modes.at(mode)(hub, std::atoi(argv[3]));
-  std::this_thread::sleep_until(began + std::chrono::milliseconds(std::stoi(argv[4])));
-  const long took = (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
+  while (std::getchar() != EOF) continue;
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
-  std::printf("%llu %ld %ld\n", static_cast<unsigned long long>(allocations.load()), usage.ru_minflt, took);
+  std::printf("%llu %ld\n", static_cast<unsigned long long>(allocations.load()), usage.ru_minflt);
   std::fflush(stdout);
   folder.reset();  // _Exit runs no destructors
   std::_Exit(0);   // a node that ends is dialled again by the others, for as long as they take to end

@@ -9,8 +9,11 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from functools import cache
+from subprocess import PIPE
 
 COUNTED = ("allocations", "instructions", "system calls", "commits")
 LIMITS = {
@@ -53,8 +56,16 @@ STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
 
 
-def run(command, env=None):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=200, env=env)
+def run(command, env=None, lasts=0):
+    """The program ends when it is done, but not before `lasts` seconds."""
+    with subprocess.Popen(command, stdin=PIPE, stdout=PIPE, stderr=PIPE, text=True, env=env) as process:
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(lasts)
+        try:
+            output = process.communicate(timeout=200)
+        finally:
+            process.kill()
+    done = subprocess.CompletedProcess(command, process.returncode, *output)
     if done.returncode != 0:
         sys.exit(f"FAILED: {' '.join(command)}: {done.stderr}")
     return done
@@ -67,9 +78,10 @@ def number(text, pattern):
 def both_runs(tool, program, way):
     """The runs with the smaller and the larger count."""
     few, many = TIMES.get(way, DEFAULT_TIMES)
-    more = run([*tool, program, *way, str(many), "0"])
-    lasts = more.stdout.split()[2] if way in EQUALLY_LONG else "0"
-    return run([*tool, program, *way, str(few), lasts]), more
+    began = time.monotonic()
+    more = run([*tool, program, *way, str(many)])
+    lasts = time.monotonic() - began if way in EQUALLY_LONG else 0
+    return run([*tool, program, *way, str(few)], lasts=lasts), more
 
 
 def one_more(way, counts):
@@ -109,7 +121,7 @@ def costs(program, way):
 def page_faults_of_echo(program):
     few, many = 50, 250
     defaults = {**os.environ, "GLIBC_TUNABLES": ""}
-    less, more = (int(run([program, "remote", "large", str(times), "0"], defaults).stdout.split()[1])
+    less, more = (int(run([program, "remote", "large", str(times)], defaults).stdout.split()[1])
                   for times in (few, many))
     return (more - less) / (many - few)
 
