@@ -29,7 +29,7 @@ LIMITS = {
     # Three steps on SQLite, from the start to the erasure.
     ("local", "workflow"): (600, 2_000_000, 600, 6),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
-    ("local", "client"): (40, 66_000, 120),
+    ("local", "client"): (40, 58_000, 100),
     ("local", "start"): (12, 48_000, 3),
     # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
     ("local", "section"): (30, 72_000, 1),
