@@ -246,11 +246,13 @@ void find_all(Play play, std::size_t part = 0, std::size_t parts = 1) {
   for (std::size_t i = part; i < kMutants.size(); i += parts) {
     const auto& mutant = kMutants[i];
     if (mutant.play != play) continue;
-    const auto finding = search_with_checkers(mutant);
-    print(mutant, finding);
-    const bool found = finding.kind == Finding::violation || finding.kind == Finding::assertion;
-    CHECK_MESSAGE(found, std::string(mutant.name) << " is found by no checker and no assertion");
-    check_clean_without(mutant, finding);
+    SUBCASE(mutant.name) {
+      const auto finding = search_with_checkers(mutant);
+      print(mutant, finding);
+      const bool found = finding.kind == Finding::violation || finding.kind == Finding::assertion;
+      CHECK_MESSAGE(found, std::string(mutant.name) << " is found by no checker and no assertion");
+      check_clean_without(mutant, finding);
+    }
   }
 }
 

@@ -185,14 +185,11 @@ TEST_CASE("a stranger on a peer's port is tried again, ever more slowly, until t
   Node client;
   const auto began = std::chrono::steady_clock::now();
   client.transport->connect(1, endpoint);
-  int visits = 0;
+  // Visits would count too much: libzmq dials again by itself until the transport has seen a failure.
   REQUIRE(poll_until({&client}, [&] {
     const UniqueFd visitor(::accept4(stranger.get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (visitor) {
-      ++visits;
-      (void)::send(visitor.get(), "220 smtp ready\r\n", 16, MSG_NOSIGNAL);
-    }
-    return visits == 6;
+    if (visitor) (void)::send(visitor.get(), "220 smtp ready\r\n", 16, MSG_NOSIGNAL);
+    return zmq_counters(*client.transport)->failed_handshakes >= 5;
   }));
   CHECK(std::chrono::steady_clock::now() - began >= 5ms + 10ms + 20ms + 40ms);
   CHECK(client.changes[1].empty());
