@@ -208,8 +208,9 @@ void state_is_handed_over(const Evidence& e, const Object& before, const Object&
   const auto is_too_long = [&](const Action& leave) {
     return leave.node == before.node && before.stopped - leave.issued > 9s;
   };
-  const bool has_moved = before.stop_reason == StopReason::move ||
-                         (before.stop_reason == StopReason::shutdown && !e.any("leave", is_too_long));
+  const bool has_moved =
+      (before.stop_reason == StopReason::move || before.stop_reason == StopReason::shutdown) &&
+      !e.any("leave", is_too_long);
   const bool is_unused = before.reason == StartReason::move && has_failed_to_start(e, before);
   if (!has_moved && !is_unused && object.reason != StartReason::activation) return;
   auto state = before.loaded;
