@@ -46,6 +46,7 @@ TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
          ("remote", "calls"): (2_000, 32_000), ("remote", "spread"): (2_000, 42_000),
          ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000),
          ("local", "workflow"): (50, 250), ("remote", "keyed"): (500, 3_500),
+         ("remote", "large"): (50, 250),
          **{("local", what): (1_000, 4_000) for what in ("publish", *BYSTANDERS)}}
 DEFAULT_TIMES = (2_000, 12_000)
 # The timers of six nodes, and the commits that renew leases, grow with the time that a run takes. So the run
@@ -75,13 +76,13 @@ def number(text, pattern):
     return int(re.search(pattern, text, re.MULTILINE).group(1).replace(",", ""))
 
 
-def both_runs(tool, program, way):
+def both_runs(tool, program, way, env=None):
     """The runs with the smaller and the larger count."""
     few, many = TIMES.get(way, DEFAULT_TIMES)
     began = time.monotonic()
-    more = run([*tool, program, *way, str(many)])
+    more = run([*tool, program, *way, str(many)], env)
     lasts = time.monotonic() - began if way in EQUALLY_LONG else 0
-    return run([*tool, program, *way, str(few)], lasts=lasts), more
+    return run([*tool, program, *way, str(few)], env, lasts), more
 
 
 def one_more(way, counts):
@@ -119,11 +120,8 @@ def costs(program, way):
 
 
 def page_faults_of_echo(program):
-    few, many = 50, 250
-    defaults = {**os.environ, "GLIBC_TUNABLES": ""}
-    less, more = (int(run([program, "remote", "large", str(times)], defaults).stdout.split()[1])
-                  for times in (few, many))
-    return (more - less) / (many - few)
+    way, defaults = ("remote", "large"), {**os.environ, "GLIBC_TUNABLES": ""}
+    return one_more(way, (int(one.stdout.split()[1]) for one in both_runs([], program, way, defaults)))
 
 
 def is_exceeded(what, name, cost, limit):
