@@ -67,7 +67,7 @@ void Membership::end_other_lives(NodeId node) {
   const auto now = members_.all().find(node);
   const auto outlive = [&](Member& m) {
     m.is_outlived = true;
-    // A life that comes back at the same address is subscribed to already.
+    // If the new incarnation publishes at the same address, it needs the existing subscription.
     if (m.record.pub != now->second.record.pub && !publishes(m.record.pub))
       ctx_.emit(effect::Unsubscribe{m.record.pub});
     links_.close(m.record.id);

@@ -144,7 +144,7 @@ class SimNode final {
   std::shared_ptr<SharedStore> crash_file_{};  ///< outlives the process
   std::shared_ptr<SimStore> open_crash_file_{};
   std::unique_ptr<SimRegistryFile> registry_file_{};
-  std::shared_ptr<CurrentSubscriptions> subscriptions_{};  ///< of this life
+  std::shared_ptr<CurrentSubscriptions> subscriptions_{};  ///< of this incarnation
   std::unique_ptr<SimDriver> driver_{};
   std::unique_ptr<SimWorkers> workers_{};
 };
