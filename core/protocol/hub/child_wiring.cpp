@@ -53,21 +53,21 @@ void ChildWiring::on_child_changed(Child& child) {
   if (hub_.requests.waits_for(child)) hub_.requests.on_child_changed(child);
   hub_.calls.on_child_changed(child);
   hub_.followers.on_child_changed(child);
-  pass_on_place(child);
+  pass_on_cursor(child);
 }
 
-/// Its place in the topics follows it: on the way there it may have changed owners.
-void ChildWiring::pass_on_place(const Child& child) {
-  if (!hub_.topics.workers().keeps_place_of(child.uid) || !child.spec) return;
+/// Its cursor follows it: on the way there it may have changed owners.
+void ChildWiring::pass_on_cursor(const Child& child) {
+  if (!hub_.topics.workers().keeps_cursor_of(child.uid) || !child.spec) return;
   if (const auto* local = hub_.supervisor.find(child.uid); local != nullptr && !local->follows()) return;
   hub_.topics.workers().redirect(child.uid, next_place(child, hub_.ctx.self()));
 }
 
-/// New owners change no row. A node that leaves may keep the place of a child that has never come.
+/// New owners change no row. A node that leaves may keep the cursor of a child that has never come.
 void ChildWiring::on_redistribution_end() {
   hub_.own.redistribution.end();
-  for (const auto& uid : hub_.topics.workers().kept_places())
-    if (const auto* child = hub_.registry.find(uid)) pass_on_place(*child);
+  for (const auto& uid : hub_.topics.workers().kept_cursors())
+    if (const auto* child = hub_.registry.find(uid)) pass_on_cursor(*child);
 }
 
 void ChildWiring::on_running(const LocalChild& child) {

@@ -15,7 +15,7 @@ class ChildWiring final : public ChildEvents {
 
   /// The first start of the child has failed, and no request waits for it.
   void on_start_unawaited(const Uid& uid, const std::string& why);
-  void pass_on_place(const Child& child);
+  void pass_on_cursor(const Child& child);
 
  private:
   // The parts call these through their own interfaces.

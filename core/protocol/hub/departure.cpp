@@ -148,8 +148,8 @@ bool Departure::said_farewell() {
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = rest_ends_ || calls_.open_calls().size() == 0 || membership_.up_peers().empty();
   const bool has_sent_all = links_.data_idle() && !topics_.sender().has_unsent() &&
-                            !topics_.sender().owes_strangers() && !topics_.workers().has_places_to_tell() &&
-                            !topics_.workers().has_unsent_places() &&
+                            !topics_.sender().owes_strangers() && !topics_.workers().has_cursors_to_send() &&
+                            !topics_.workers().has_unsent_cursors() &&
                             topics_.subscriptions().has_stored_leave();
   return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
@@ -164,7 +164,7 @@ void Departure::on(NodeId from, const Farewell& m) {
 
 /// A publisher has to stay until all its publications are here.
 void Departure::answer_farewells() {
-  if (topics_.workers().has_places_to_tell()) return;  // maybe to a leaver, which must pass them on
+  if (topics_.workers().has_cursors_to_send()) return;  // maybe to a leaver, which must pass them on
   std::erase_if(leavers_, [this](NodeId leaver) {
     if (!topics_.receiver().has_all_of(leaver) && membership_.is_up(leaver)) return false;
     links_.send(leaver, Lane::data, Farewell{true});

@@ -169,7 +169,7 @@ class Dispatcher {
   void on(NodeId from, TopicPlace& m) {
     const auto uid = m.uid ? m.uid : m.owner;
     hub_.topics.workers().on(from, std::move(m));
-    if (const auto* child = hub_.registry.find(uid)) children_.pass_on_place(*child);
+    if (const auto* child = hub_.registry.find(uid)) children_.pass_on_cursor(*child);
   }
 
   Parts& hub_;

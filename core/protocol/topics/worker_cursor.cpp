@@ -90,8 +90,8 @@ std::vector<PostedMessage> WorkerCursor::take_reports() {
   return reports;
 }
 
-CursorPlace WorkerCursor::place() const {
-  CursorPlace place{
+MovingCursor WorkerCursor::place() const {
+  MovingCursor place{
       .had = had_, .unreported = losses_.unreported().list(), .unrepeated = losses_.unrepeated().list()};
   for (const auto& message : returned_) {
     if (message.topic() != nullptr)
@@ -104,7 +104,7 @@ CursorPlace WorkerCursor::place() const {
   return place;
 }
 
-void WorkerCursor::adopt(CursorPlace place) {
+void WorkerCursor::adopt(MovingCursor place) {
   had_ = std::move(place.had);
   auto own = take_waiting();
   for (std::size_t index = 0; index < place.waiting.size(); ++index) {

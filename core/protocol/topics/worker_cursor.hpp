@@ -14,7 +14,7 @@
 namespace processhub::protocol {
 
 /// A cursor on its way between two nodes.
-struct CursorPlace {
+struct MovingCursor {
   Uid uid{};
   TopicOrders had{};  ///< all up to these orders were handled, are counted as lost, or are in `waiting`
   Time since{};       ///< the child has subscribed
@@ -67,9 +67,9 @@ class WorkerCursor {
   /// Of the publications that it holds.
   std::uint64_t bytes() const { return bytes_; }
   /// A copy, because the worker may go on here after all.
-  CursorPlace place() const;
+  MovingCursor place() const;
   /// It keeps the publications that it holds behind that place.
-  void adopt(CursorPlace place);
+  void adopt(MovingCursor place);
 
  private:
   static std::uint64_t size_of(const PostedMessage& message) {

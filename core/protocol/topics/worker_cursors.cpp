@@ -78,13 +78,13 @@ WorkerCursors::Subscription& WorkerCursors::add(const Uid& uid) {
 }
 
 /// A child that has come from another node, or through a promotion of the hub, may have subscribed before. If
-/// it already runs, its place would have come by now.
+/// it already runs, its cursor would have come by now.
 WorkerCursors::Subscription& WorkerCursors::add_for(const LocalChild& child) {
   auto& added = add(child.uid);
   if (child.is_entity()) return added;
   const bool was_elsewhere = child.epoch > 1 || supervisor_.is_prepared(child.uid);
   if (was_elsewhere && child.state != LocalState::running)
-    await_place(added, kPlacePatience);
+    await_cursor(added, kCursorPatience);
   else if (was_elsewhere || child.reason == RunReason::move)
     lose(added, {.reliable = true});
   return added;
@@ -97,17 +97,28 @@ void WorkerCursors::erase(Subscription& subscription) {
   subscriptions_.erase(std::uint64_t{subscription.key});
 }
 
+void WorkerCursors::enter(Subscription& subscription, SubscriberState next) {
+  PH_CHECK(may_follow(subscription.state, next));
+  const bool was_live = std::exchange(subscription.state, next).is_live();
+  if (was_live && !next.is_live()) not_live_.insert(subscription.key);
+  if (!was_live && next.is_live()) not_live_.erase(subscription.key);
+  if (!subscription.has_worker()) subscription.serial = 0;
+  if (!next.is_awaited()) subscription.awaited_until = kNever;
+}
+
+/// A worker that goes on after its cursor was sent catches up on what has come since.
 void WorkerCursors::attach(Subscription& subscription, const LocalChild& child) {
+  const auto& state = subscription.state;
+  if (!subscription.has_worker()) enter(subscription, ReaderState::starting);
   if (std::exchange(subscription.serial, child.serial) != child.serial) {
     subscription.expires = kNever;
     subscription.to = {};
   }
-  if (subscription.is_up || child.state != LocalState::running) return;
-  subscription.is_up = true;
-  subscription.is_told = false;
+  if (state.is_up() || child.state != LocalState::running) return;
+  enter(subscription, {ReaderState::resuming, state.is_sent() ? CursorState::behind : state.cursor});
   subscription.to = {};
-  if (subscription.awaits_place()) await_place(subscription, kPlacePatience);
-  if (!subscription.inherited.empty() || subscription.is_behind)
+  if (state.is_awaited()) await_cursor(subscription, kCursorPatience);
+  if (!subscription.inherited.empty() || state.lags())
     wake(subscription, subscription.expires = ctx_.now + kKept);
   wake(subscription, ctx_.now);
 }
@@ -131,7 +142,7 @@ void WorkerCursors::on(const event::SubscribeTopic& e) {
   tree_.add(subscription.subscriber(), e.pattern);
   for (const auto& loss : subscription.inherited.renew(e.pattern)) lose(subscription, loss);
   attach(subscription, *child);
-  if (subscription.is_up && !subscription.is_live)
+  if (subscription.state.worker == ReaderState::resuming)
     wake(subscription, subscription.inherited.empty() ? ctx_.now : ctx_.now + kMoreSubscriptions);
 }
 
@@ -157,10 +168,10 @@ void WorkerCursors::add_to_report(std::uint64_t key, PatternReport& report) cons
   const auto& subscription = *subscriptions_.at(key);
   ++report.workers;
   report.waiting_bytes += subscription.cursor.bytes();
-  if (subscription.serial != 0) report.serials.push_back(subscription.serial);
+  if (subscription.has_worker()) report.serials.push_back(subscription.serial);
 }
 
-// -- the life of a worker
+// -- workers
 
 void WorkerCursors::on_worker_up(std::uint64_t serial) {
   const auto* child = keys_.empty() ? nullptr : supervisor_.find_serial(serial);
@@ -171,24 +182,23 @@ void WorkerCursors::on_worker_up(std::uint64_t serial) {
 void WorkerCursors::on_worker_frozen(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
   auto* subscription = find_serial(serial);
   if (subscription == nullptr) return;
-  subscription->is_up = subscription->is_live = false;
-  not_live_.insert(subscription->key);
+  enter(*subscription, ReaderState::starting);
   auto own = take_own(leftovers, *supervisor_.find_serial(serial));
   if (!mutated(Mutation::restart_drops_waiting)) subscription->cursor.put_back(std::move(own));
 }
 
-/// A passive instance that restarts with the state of the active one also takes that one's place.
+/// A passive instance that restarts with the state of the active one also takes that one's cursor.
 void WorkerCursors::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
   auto* subscription = find_serial(serial);
   if (subscription == nullptr) return;
   on_worker_frozen(serial, leftovers);
   const auto& child = *supervisor_.find_serial(serial);
-  if (subscription->is_told || (child.renewed && supervisor_.is_prepared(child.uid)))
+  if (subscription->state.is_sent() || (child.renewed && supervisor_.is_prepared(child.uid)))
     return erase(*subscription);
   if (has_subscribed(*subscription) && subscription->inherited.size() > kMostInherited)
     end_inherited(*subscription, true);
   subscription->inherited.inherit(tree_.patterns_of(subscription->subscriber()));
-  subscription->serial = 0;
+  enter(*subscription, ReaderState::none);
   subscription->expires = ctx_.now + kKept;
 }
 
@@ -196,11 +206,11 @@ bool WorkerCursors::on_undelivered(event::Undelivered& back) {
   if (!back.message.is_for_subscriber()) return false;
   auto* subscription = find(back.child);
   const auto* publication = back.message.topic();
-  if (subscription == nullptr || subscription->is_told) {
+  if (subscription == nullptr || subscription->state.is_sent()) {
     if (publication != nullptr) meter_.count(LossPlace::worker, 1, name_of(back.child));
     return publication != nullptr || back.is_dropped;
   }
-  if (!back.is_dropped && (!subscription->is_live || back.serial == subscription->serial)) {
+  if (!back.is_dropped && (!subscription->state.is_live() || back.serial == subscription->serial)) {
     subscription->cursor.add_returned(std::move(back.message));
   } else if (publication != nullptr) {
     if (!mutated(Mutation::mailbox_drops_in_silence)) drop(*subscription, *publication);
@@ -215,19 +225,19 @@ bool WorkerCursors::on_undelivered(event::Undelivered& back) {
 
 void WorkerCursors::offer(std::uint64_t key, const TopicLog::Item& publication) {
   auto& subscription = *subscriptions_.at(key);
-  if (subscription.is_told || (subscription.is_behind && publication->reliable)) return;
-  if (subscription.cursor.has_had(*publication)) return;
-  subscription.is_live ? deliver(subscription, publication) : hold(subscription, publication);
+  const auto how = offer_to(subscription.state, publication->reliable);
+  if (how == Offer::skip || subscription.cursor.has_had(*publication)) return;
+  how == Offer::deliver ? deliver(subscription, publication) : hold(subscription, publication);
 }
 
 /// A cursor that is behind finds the gap when it catches up.
 void WorkerCursors::offer(std::uint64_t key, const TopicGap& gap) {
   auto& subscription = *subscriptions_.at(key);
-  if (subscription.is_told || (subscription.is_behind && gap.upto != 0)) return;
+  if (offer_to(subscription.state, gap.upto != 0) == Offer::skip) return;
   const bool was_owed = gap.counts.empty() && subscription.since < ctx_.began;  // before this node's time
   const auto own = was_owed ? TopicGap::inexact(gap.publisher, true, 0, gap.upto) : gap;
   for (const auto& loss : own.losses_after(subscription.cursor.had(gap.publisher, gap.reliable))) {
-    if (subscription.is_live && loss.exact && !is_subscribed(subscription, loss.topic))
+    if (subscription.state.is_live() && loss.exact && !is_subscribed(subscription, loss.topic))
       subscription.inherited.add_loss(loss);
     else
       subscription.cursor.losses().add_report(loss);
@@ -238,7 +248,7 @@ void WorkerCursors::offer(std::uint64_t key, const TopicGap& gap) {
 /// A cursor that is behind may have had a new lossy publication on its former node. It finds the gap, too.
 void WorkerCursors::hold(Subscription& subscription, const TopicLog::Item& publication) {
   const auto dropped = subscription.cursor.hold(publication);
-  if (dropped && (!subscription.is_behind || subscription.cursor.has_had(*dropped)))
+  if (dropped && (!subscription.state.lags() || subscription.cursor.has_had(*dropped)))
     drop(subscription, *dropped);
 }
 
@@ -272,7 +282,8 @@ std::string WorkerCursors::name_of(const Uid& uid) const {
 }
 
 void WorkerCursors::schedule_reports(Subscription& subscription) {
-  if (subscription.is_live && subscription.wants_reports && subscription.cursor.losses().has_reports())
+  if (subscription.state.is_live() && subscription.wants_reports &&
+      subscription.cursor.losses().has_reports())
     wake(subscription, std::max(ctx_.now, subscription.next_report));
 }
 
@@ -295,9 +306,8 @@ void WorkerCursors::resume(Subscription& subscription) {
   for (auto& message : subscription.cursor.take_returned())
     ctx_.emit(effect::Post{subscription.serial, std::move(message), subscription.uid});
   if (!has_subscribed(subscription) && subscription.expires != kNever) return;
-  if (subscription.is_behind) catch_up(subscription);
-  subscription.is_live = true;
-  not_live_.erase(subscription.key);
+  if (subscription.state.lags()) catch_up(subscription);
+  enter(subscription, ReaderState::live);
   for (const auto& publication : subscription.cursor.take_waiting()) {
     if (is_subscribed(subscription, publication->topic))
       deliver(subscription, publication);
@@ -307,18 +317,18 @@ void WorkerCursors::resume(Subscription& subscription) {
 }
 
 void WorkerCursors::advance(Subscription& subscription) {
-  if (ctx_.now >= subscription.place_due) give_up_place(subscription);
-  if (!subscription.is_up || subscription.awaits_place()) return;
+  if (ctx_.now >= subscription.awaited_until) give_up_waiting(subscription);
+  if (!subscription.state.is_up() || subscription.state.is_awaited()) return;
   if (ctx_.now >= subscription.expires) {
     subscription.expires = kNever;
-    end_inherited(subscription, !subscription.is_live && !has_subscribed(subscription));
+    end_inherited(subscription, !subscription.state.is_live() && !has_subscribed(subscription));
   }
-  if (!subscription.is_live) resume(subscription);
-  if (subscription.is_live) post_reports(subscription);
+  if (!subscription.state.is_live()) resume(subscription);
+  if (subscription.state.is_live()) post_reports(subscription);
 }
 
 void WorkerCursors::tick() {
-  tell_departed();
+  send_departed();
   while (!due_.empty() && due_.begin()->first <= ctx_.now) {
     const auto subscription = subscriptions_.find(due_.extract(due_.begin()).value().second);
     if (subscription != subscriptions_.end()) advance(*subscription->second);
@@ -327,7 +337,7 @@ void WorkerCursors::tick() {
 }
 
 Time WorkerCursors::next_deadline() const {
-  if (has_places_to_tell()) return Time::zero();
+  if (has_cursors_to_send()) return Time::zero();
   return std::min(due_.empty() ? kNever : due_.begin()->first, transfers_.next_deadline());
 }
 

@@ -10,8 +10,9 @@
 
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/report.hpp"
+#include "core/protocol/topics/cursor_rules.hpp"
+#include "core/protocol/topics/cursor_transfers.hpp"
 #include "core/protocol/topics/inherited_patterns.hpp"
-#include "core/protocol/topics/place_transfers.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
 
 namespace processhub::protocol {
@@ -54,16 +55,16 @@ class WorkerCursors {
   void hand_over(const LocalChild& child, NodeId to);
   /// The child, which ran here, runs there next; no node: nowhere.
   void on_gone(const LocalChild& child, NodeId to);
-  bool keeps_place_of(const Uid& uid) const;
-  std::vector<Uid> kept_places() const;
+  bool keeps_cursor_of(const Uid& uid) const;
+  std::vector<Uid> kept_cursors() const;
   /// The child now belongs on that node, which may be this one.
   void redirect(const Uid& uid, NodeId node);
   /// The child comes with a state, and its cursor will follow.
   void on_preparing(const Uid& uid, NodeId from);
   void on(NodeId from, TopicPlace&& message);
-  bool has_places_to_tell() const { return !leaving_.empty() || !have_left_.empty(); }
-  /// Their parts wait for the link, or the children have moved on before their places came here.
-  bool has_unsent_places() const;
+  bool has_cursors_to_send() const { return !leaving_.empty() || !have_left_.empty(); }
+  /// Their parts wait for the link, or the children have moved on before their cursors came here.
+  bool has_unsent_cursors() const;
 
   /// The node ends, so the operator sees what its cursors still hold.
   void on_end();
@@ -77,22 +78,18 @@ class WorkerCursors {
     Uid uid{};
     WorkerCursor cursor;
     InheritedPatterns inherited{};
+    SubscriberState state{};   ///< only enter() changes it
     std::uint64_t serial = 0;  ///< of its worker; 0: it has none
-    bool is_up = false;        ///< its worker takes messages
-    bool is_live = false;      ///< publications go straight to the mailbox, so the cursor holds none
-    bool is_behind =
-        false;  ///< it has to catch up from the cursor's orders; it holds only lossy ones meanwhile
     bool wants_reports = false;
-    bool is_told = false;     ///< its place was sent, so it holds nothing new
-    NodeId to{};              ///< its child goes on there
-    Time since{};             ///< its child has subscribed, with this worker or an earlier one
-    Time place_due = kNever;  ///< it waits for its place until then
+    NodeId to{};                  ///< its child goes on there
+    Time since{};                 ///< its child has subscribed, with this worker or an earlier one
+    Time awaited_until = kNever;  ///< of a cursor that is awaited
     Time next_report{};
     /// With a worker, the inherited patterns end then. Without one, the subscription does unless its child is
     /// here.
     Time expires = kNever;
 
-    bool awaits_place() const { return place_due != kNever; }
+    bool has_worker() const { return state.worker != ReaderState::none; }
     Subscriber subscriber() const { return {SubscriberKind::worker, key}; }
   };
 
@@ -104,6 +101,13 @@ class WorkerCursors {
   Subscription& add(const Uid& uid);
   Subscription& add_for(const LocalChild& child);
   void erase(Subscription& subscription);
+  void enter(Subscription& subscription, SubscriberState next);
+  void enter(Subscription& subscription, ReaderState worker) {
+    enter(subscription, {worker, subscription.state.cursor});
+  }
+  void enter(Subscription& subscription, CursorState cursor) {
+    enter(subscription, {subscription.state.worker, cursor});
+  }
   /// No worker will get its publications.
   void abandon(Subscription& subscription, std::string_view name);
   void attach(Subscription& subscription, const LocalChild& child);
@@ -123,17 +127,17 @@ class WorkerCursors {
   void resume(Subscription& subscription);
   void post_reports(Subscription& subscription);
 
-  void await_place(Subscription& subscription, Duration patience);
-  void give_up_place(Subscription& subscription);
-  void adopt(Subscription& subscription, CursorPlace place);
-  void complete_orders(Subscription& subscription, CursorPlace& place);
+  void await_cursor(Subscription& subscription, Duration patience);
+  void give_up_waiting(Subscription& subscription);
+  void adopt(Subscription& subscription, MovingCursor place);
+  void complete_orders(Subscription& subscription, MovingCursor& place);
   void catch_up(Subscription& subscription);
   void depart(Subscription& subscription);
-  void tell_place(Subscription& subscription);
-  void tell_departed();
+  void send_cursor(Subscription& subscription);
+  void send_departed();
 
-  /// The old node sends the place before the child runs here, unless it is dead or has no subscription.
-  static constexpr Duration kPlacePatience = std::chrono::seconds(1);
+  /// The old node sends the cursor before the child runs here, unless it is dead or has no subscription.
+  static constexpr Duration kCursorPatience = std::chrono::seconds(1);
   static constexpr Duration kKept = std::chrono::minutes(1);
 
   Context& ctx_;
@@ -143,13 +147,13 @@ class WorkerCursors {
   const TopicReceiver& receiver_;
   const TopicHistory& history_;
   LossMeter& meter_;
-  PlaceTransfers transfers_;
+  CursorTransfers transfers_;
   HashMap<std::uint64_t, std::unique_ptr<Subscription>> subscriptions_{};  ///< by key
   std::set<std::uint64_t> not_live_{};  ///< only these can lack a worker, or be on their way to another node
   std::map<Uid, std::uint64_t> keys_{};
   std::uint64_t last_key_ = 0;
   std::set<std::pair<Time, std::uint64_t>> due_{};  ///< for advance(), which does no harm if nothing is due
-  // A place is sent in the turn after the next, because messages may still come back until then.
+  // A cursor is sent in the turn after the next, because messages may still come back until then.
   std::vector<Uid> leaving_{};
   std::vector<Uid> have_left_{};
 };

@@ -1,4 +1,4 @@
-// The part of WorkerCursors for a child that moves: its place leaves this node, or comes here.
+// The part of WorkerCursors for a child that moves: its cursor leaves this node, or comes here.
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +10,7 @@ namespace processhub::protocol {
 
 void WorkerCursors::hand_over(const LocalChild& child, NodeId to) {
   auto* subscription = find_serial(child.serial);
-  if (subscription == nullptr || subscription->is_up) return;
+  if (subscription == nullptr || subscription->state.is_up()) return;
   subscription->to = to;
   depart(*subscription);
 }
@@ -24,58 +24,58 @@ void WorkerCursors::on_gone(const LocalChild& child, NodeId to) {
 }
 
 void WorkerCursors::abandon(Subscription& subscription, std::string_view name) {
-  if (!subscription.is_told) meter_.count(LossPlace::worker, subscription.cursor.count_publications(), name);
+  if (!subscription.state.is_sent())
+    meter_.count(LossPlace::worker, subscription.cursor.count_publications(), name);
   erase(subscription);
 }
 
 void WorkerCursors::on_end() {
-  for (const auto& uid : kept_places()) abandon(*find(uid), uid.str());
+  for (const auto& uid : kept_cursors()) abandon(*find(uid), uid.str());
 }
 
-bool WorkerCursors::keeps_place_of(const Uid& uid) const {
+bool WorkerCursors::keeps_cursor_of(const Uid& uid) const {
   const auto key = keys_.find(uid);
-  return key != keys_.end() && subscriptions_.at(key->second)->serial == 0;
+  return key != keys_.end() && !subscriptions_.at(key->second)->has_worker();
 }
 
-std::vector<Uid> WorkerCursors::kept_places() const {
+std::vector<Uid> WorkerCursors::kept_cursors() const {
   std::vector<Uid> uids;
   for (const auto key : not_live_)
-    if (const auto& subscription = *subscriptions_.at(key); subscription.serial == 0)
+    if (const auto& subscription = *subscriptions_.at(key); !subscription.has_worker())
       uids.push_back(subscription.uid);
   return uids;
 }
 
 void WorkerCursors::redirect(const Uid& uid, NodeId node) {
   auto* subscription = find(uid);
-  if (subscription == nullptr || subscription->serial != 0 || std::exchange(subscription->to, node) == node)
+  if (subscription == nullptr || subscription->has_worker() || std::exchange(subscription->to, node) == node)
     return;
   depart(*subscription);
 }
 
-/// A place that has yet to come here is passed on when it does.
+/// A cursor that has yet to come here is passed on when it does.
 void WorkerCursors::depart(Subscription& subscription) {
   if (!subscription.to || subscription.to == ctx_.self()) return;
-  if (subscription.awaits_place()) return transfers_.announce(subscription.uid, subscription.to);
-  subscription.serial != 0 ? tell_place(subscription) : leaving_.push_back(subscription.uid);
+  if (subscription.state.is_awaited()) return transfers_.announce(subscription.uid, subscription.to);
+  subscription.has_worker() ? send_cursor(subscription) : leaving_.push_back(subscription.uid);
 }
 
-void WorkerCursors::tell_departed() {
+void WorkerCursors::send_departed() {
   for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
     auto* subscription = find(uid);
-    if (subscription == nullptr || subscription->serial != 0 || subscription->awaits_place()) continue;
+    if (subscription == nullptr || subscription->has_worker() || subscription->state.is_awaited()) continue;
     if (active_child(uid) != nullptr) subscription->to = {};
     if (!subscription->to || subscription->to == ctx_.self()) continue;
-    tell_place(*subscription);
+    send_cursor(*subscription);
     erase(*subscription);
   }
 }
 
-void WorkerCursors::tell_place(Subscription& subscription) {
+void WorkerCursors::send_cursor(Subscription& subscription) {
   const auto& patterns = tree_.patterns_of(subscription.subscriber());
-  if (!std::exchange(subscription.is_told, true)) {
-    if (subscription.is_behind && !patterns.empty()) catch_up(subscription);
-    if (!std::exchange(subscription.is_behind, true)) receiver_.raise(subscription.cursor.had());
-  }
+  if (subscription.state.cursor == CursorState::behind && !patterns.empty()) catch_up(subscription);
+  if (!subscription.state.lags()) receiver_.raise(subscription.cursor.had());
+  enter(subscription, CursorState::sent);
   auto place = subscription.cursor.place();
   place.uid = subscription.uid;
   place.since = subscription.since;
@@ -84,19 +84,19 @@ void WorkerCursors::tell_place(Subscription& subscription) {
   transfers_.send(std::move(place), subscription.to);
 }
 
-bool WorkerCursors::has_unsent_places() const {
+bool WorkerCursors::has_unsent_cursors() const {
   return transfers_.is_sending() || std::ranges::any_of(not_live_, [this](std::uint64_t key) {
            const auto& subscription = *subscriptions_.at(key);
-           return subscription.awaits_place() && subscription.to && subscription.to != ctx_.self();
+           return subscription.state.is_awaited() && subscription.to && subscription.to != ctx_.self();
          });
 }
 
-/// If the child runs again after all, it waits for a place in vain, and gets an inexact report.
+/// If the child runs again after all, it waits for a cursor in vain, and gets an inexact report.
 void WorkerCursors::purge() {
   transfers_.purge();
   for (auto next = not_live_.begin(); next != not_live_.end();) {
     auto& subscription = *subscriptions_.at(*next++);
-    if (subscription.serial == 0 && ctx_.now >= subscription.expires &&
+    if (!subscription.has_worker() && ctx_.now >= subscription.expires &&
         active_child(subscription.uid) == nullptr)
       abandon(subscription, subscription.uid.str());
   }
@@ -105,28 +105,30 @@ void WorkerCursors::purge() {
 // -- at the new node
 
 /// A cursor that an earlier instance has left here does not fit that state, which may have had its
-/// publications. Only the state's node knows: if it still waits for a place, it adopts this one and passes it
-/// back.
+/// publications. Only the state's node knows: if it still waits for a cursor, it adopts this one and passes
+/// it back.
 void WorkerCursors::on_preparing(const Uid& uid, NodeId from) {
-  if (!keeps_place_of(uid)) return;
+  if (!keeps_cursor_of(uid)) return;
   auto& subscription = *find(uid);
   subscription.to = from;
-  if (!subscription.awaits_place()) tell_place(subscription);
+  if (!subscription.state.is_awaited()) send_cursor(subscription);
   erase(subscription);
 }
 
-/// Should no place come, it goes on with what has come here from now on.
-void WorkerCursors::await_place(Subscription& subscription, Duration patience) {
-  if (!std::exchange(subscription.is_behind, true)) receiver_.raise(subscription.cursor.had());
+/// Should no cursor come, it goes on with what has come here from now on.
+void WorkerCursors::await_cursor(Subscription& subscription, Duration patience) {
   const auto due = ctx_.now + patience;
-  subscription.place_due = subscription.awaits_place() ? std::max(subscription.place_due, due) : due;
-  wake(subscription, subscription.place_due);
+  subscription.awaited_until =
+      subscription.state.is_awaited() ? std::max(subscription.awaited_until, due) : due;
+  if (!subscription.state.lags()) receiver_.raise(subscription.cursor.had());
+  enter(subscription, CursorState::awaited);
+  wake(subscription, subscription.awaited_until);
 }
 
-/// The place of a prepared worker is sent only when its move is certain.
-void WorkerCursors::give_up_place(Subscription& subscription) {
-  if (supervisor_.is_prepared(subscription.uid)) return await_place(subscription, kPlacePatience);
-  subscription.place_due = kNever;
+/// The cursor of a prepared worker is sent only when its move is certain.
+void WorkerCursors::give_up_waiting(Subscription& subscription) {
+  if (supervisor_.is_prepared(subscription.uid)) return await_cursor(subscription, kCursorPatience);
+  enter(subscription, CursorState::behind);
   lose(subscription, {.reliable = true});
   receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
     subscription.cursor.had()[{publisher, false}] = at.lossy;  // that report stands for both kinds
@@ -141,17 +143,18 @@ void WorkerCursors::on(NodeId from, TopicPlace&& message) {
   if (!uid) return;
   auto* known = find(uid);
   const auto* child = active_child(uid);
-  const bool has_cursor = known != nullptr && !known->awaits_place();
-  if (has_cursor && !place) return;
-  // Unless its worker here has handed over and is ending, the place is a repeat, or another instance's.
-  if (has_cursor && child != nullptr && (!known->is_told || child->state != LocalState::stopping)) return;
-  if (has_cursor) erase(*known);
-  auto& subscription = known != nullptr && !has_cursor ? *known : add(uid);
-  place ? adopt(subscription, std::move(*place)) : await_place(subscription, kAnnouncedPatience);
+  const auto presence = child == nullptr                       ? ChildPresence::absent
+                        : child->state == LocalState::stopping ? ChildPresence::stopping
+                                                               : ChildPresence::present;
+  const auto how = known != nullptr ? arrival_at(known->state.cursor, presence) : Arrival::adopt;
+  if (how == Arrival::ignore || (how == Arrival::replace && !place)) return;
+  if (how == Arrival::replace) erase(*std::exchange(known, nullptr));
+  auto& subscription = known != nullptr ? *known : add(uid);
+  place ? adopt(subscription, std::move(*place)) : await_cursor(subscription, kAnnouncedPatience);
   if (child != nullptr && child->state == LocalState::running) attach(subscription, *child);
 }
 
-void WorkerCursors::adopt(Subscription& subscription, CursorPlace place) {
+void WorkerCursors::adopt(Subscription& subscription, MovingCursor place) {
   const auto own = tree_.patterns_of(subscription.subscriber());
   for (const auto& pattern : place.patterns) {
     if (own.contains(pattern) || !check_topic_pattern(pattern)) continue;
@@ -164,8 +167,7 @@ void WorkerCursors::adopt(Subscription& subscription, CursorPlace place) {
     for (const auto& loss : subscription.inherited.renew(pattern)) lose(subscription, loss);
   }
   subscription.since = place.since;
-  subscription.place_due = kNever;
-  subscription.is_behind = true;
+  enter(subscription, CursorState::behind);
   const bool knows_patterns = !place.patterns.empty();
   complete_orders(subscription, place);
   subscription.cursor.adopt(std::move(place));
@@ -174,9 +176,9 @@ void WorkerCursors::adopt(Subscription& subscription, CursorPlace place) {
   depart(subscription);
 }
 
-/// A publisher that the place does not name has just begun, or it is gone and the old node never heard it.
+/// A publisher that the cursor does not name has just begun, or it is gone and the old node never heard it.
 /// Then only what came while the child listened is owed.
-void WorkerCursors::complete_orders(Subscription& subscription, CursorPlace& place) {
+void WorkerCursors::complete_orders(Subscription& subscription, MovingCursor& place) {
   const auto& own = subscription.cursor.had();
   receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
     if (const auto lossy = own.find({publisher, false}); place.has_only_orders)
@@ -197,7 +199,7 @@ void WorkerCursors::catch_up(Subscription& subscription) {
   const auto is_wanted = [&](const TopicMessage& publication) {
     return tree_.matches(subscription.subscriber(), publication.topic);
   };
-  subscription.is_behind = false;
+  enter(subscription, CursorState::here);
   TopicOrders here;
   receiver_.raise(here);
   for (const auto& [key, order] : here) cursor.had().try_emplace(key, 0);

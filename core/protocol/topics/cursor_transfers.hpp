@@ -1,4 +1,4 @@
-// PlaceTransfers: sends the cursors of moving workers in parts, as fast as the links take them, and puts
+// CursorTransfers: sends the cursors of moving workers in parts, as fast as the links take them, and puts
 // arriving ones together. A broken session can lose a place; its worker then gets an inexact report. Loop
 // thread.
 #pragma once
@@ -11,20 +11,20 @@
 
 namespace processhub::protocol {
 
-class PlaceTransfers {
+class CursorTransfers {
  public:
   /// For a publisher that is gone, a place owes only so much.
   static constexpr Duration kOldestOwed = std::chrono::seconds(30);
 
-  PlaceTransfers(Context& context, Links& links, TopicBacklog& backlog, LossMeter& meter)
+  CursorTransfers(Context& context, Links& links, TopicBacklog& backlog, LossMeter& meter)
       : ctx_(context), links_(links), backlog_(backlog), meter_(meter) {}
 
   /// Makes that node wait longer for the place.
   void announce(const Uid& uid, NodeId to) { links_.send(to, Lane::control, TopicPlace{.owner = uid}); }
-  void send(CursorPlace place, NodeId to);
+  void send(MovingCursor place, NodeId to);
   bool is_sending() const { return !outgoing_.empty(); }
   /// Nothing: it was a part.
-  std::optional<CursorPlace> take(NodeId from, TopicPlace&& message);
+  std::optional<MovingCursor> take(NodeId from, TopicPlace&& message);
 
   void purge();
   void tick();
@@ -32,7 +32,7 @@ class PlaceTransfers {
 
  private:
   struct Outgoing {
-    CursorPlace place{};
+    MovingCursor place{};
     std::size_t sent = 0;  ///< of its publications
   };
   struct Incoming {
@@ -40,10 +40,10 @@ class PlaceTransfers {
     Time last_came{};
   };
 
-  void reduce_for_older_node(CursorPlace& place);
+  void reduce_for_older_node(MovingCursor& place);
   /// False: the link is too full.
   bool send_parts(Outgoing& out, NodeId to);
-  void send_place(const CursorPlace& place, NodeId to, bool follows_parts);
+  void send_place(const MovingCursor& place, NodeId to, bool follows_parts);
   void take_part(NodeId from, TopicPlace&& part);
 
   Context& ctx_;

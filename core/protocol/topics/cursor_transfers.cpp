@@ -1,4 +1,4 @@
-#include "core/protocol/topics/place_transfers.hpp"
+#include "core/protocol/topics/cursor_transfers.hpp"
 #include "core/protocol/wire/note_text.hpp"
 
 #include <algorithm>
@@ -30,7 +30,7 @@ std::vector<Missed> losses_of(const std::vector<TopicGap>& gaps) {
 
 // -- at the worker's old node
 
-void PlaceTransfers::send(CursorPlace place, NodeId to) {
+void CursorTransfers::send(MovingCursor place, NodeId to) {
   if (outgoing_.contains({to, place.uid})) return;
   if (!links_.has_session(to)) return meter_.count(LossPlace::worker, place.waiting.size(), place.uid.str());
   if (!links_.facts_of(to).reports_losses) reduce_for_older_node(place);
@@ -44,7 +44,7 @@ void PlaceTransfers::send(CursorPlace place, NodeId to) {
 }
 
 /// Such a node continues behind `had`, and uses the parts only for what its own history lacks.
-void PlaceTransfers::reduce_for_older_node(CursorPlace& place) {
+void CursorTransfers::reduce_for_older_node(MovingCursor& place) {
   const auto lossy = std::erase_if(place.waiting, [](const TopicLog::Item& item) { return !item->reliable; });
   meter_.count(LossPlace::worker, lossy, place.uid.str());
   for (const auto& item : place.waiting) {
@@ -54,7 +54,7 @@ void PlaceTransfers::reduce_for_older_node(CursorPlace& place) {
 }
 
 /// A part that is too long for the receiver is left out, so that its count shows the loss.
-bool PlaceTransfers::send_parts(Outgoing& out, NodeId to) {
+bool CursorTransfers::send_parts(Outgoing& out, NodeId to) {
   const auto& waiting = out.place.waiting;
   while (out.sent < waiting.size()) {
     if (links_.half_full(to)) return false;
@@ -76,7 +76,7 @@ bool PlaceTransfers::send_parts(Outgoing& out, NodeId to) {
   return true;
 }
 
-void PlaceTransfers::send_place(const CursorPlace& place, NodeId to, bool follows_parts) {
+void CursorTransfers::send_place(const MovingCursor& place, NodeId to, bool follows_parts) {
   TopicPlace message{.uid = place.uid,
                      .age = ctx_.now - place.since,
                      .waiting = place.waiting.size(),
@@ -93,7 +93,7 @@ void PlaceTransfers::send_place(const CursorPlace& place, NodeId to, bool follow
   links_.send(to, follows_parts ? Lane::data : Lane::control, message, how);
 }
 
-void PlaceTransfers::tick() {
+void CursorTransfers::tick() {
   if (!is_sending() || ctx_.now < retry_at_) return;
   retry_at_ = ctx_.now + kRetry;
   for (auto next = outgoing_.begin(); next != outgoing_.end();) {
@@ -107,7 +107,7 @@ void PlaceTransfers::tick() {
 
 // -- at its new node
 
-void PlaceTransfers::take_part(NodeId from, TopicPlace&& part) {
+void CursorTransfers::take_part(NodeId from, TopicPlace&& part) {
   if (!part.owner) return backlog_.take(part.earlier, ctx_.now);
   if (part.earlier.empty()) return;
   auto& in = incoming_[{from, part.owner}];
@@ -119,16 +119,16 @@ void PlaceTransfers::take_part(NodeId from, TopicPlace&& part) {
   }
 }
 
-std::optional<CursorPlace> PlaceTransfers::take(NodeId from, TopicPlace&& message) {
+std::optional<MovingCursor> CursorTransfers::take(NodeId from, TopicPlace&& message) {
   if (!message.uid) return take_part(from, std::move(message)), std::nullopt;
-  CursorPlace place{.uid = message.uid,
-                    .since = ctx_.now - std::min(message.age.value_or(kOldestOwed), kOldestOwed),
-                    .returned = message.returned,
-                    .patterns = std::move(message.patterns),
-                    .unreported = losses_of(message.unreported),
-                    .unrepeated = losses_of(message.unrepeated),
-                    .unclaimed = losses_of(message.unclaimed),
-                    .has_only_orders = !message.waiting};
+  MovingCursor place{.uid = message.uid,
+                     .since = ctx_.now - std::min(message.age.value_or(kOldestOwed), kOldestOwed),
+                     .returned = message.returned,
+                     .patterns = std::move(message.patterns),
+                     .unreported = losses_of(message.unreported),
+                     .unrepeated = losses_of(message.unrepeated),
+                     .unclaimed = losses_of(message.unclaimed),
+                     .has_only_orders = !message.waiting};
   for (const auto& [publisher, order] : message.had) place.had[{publisher, true}] = order;
   for (const auto& [publisher, order] : message.had_lossy) place.had[{publisher, false}] = order;
   const auto expected = message.waiting.value_or(0);
@@ -140,7 +140,7 @@ std::optional<CursorPlace> PlaceTransfers::take(NodeId from, TopicPlace&& messag
   return place;
 }
 
-void PlaceTransfers::purge() {
+void CursorTransfers::purge() {
   std::erase_if(incoming_, [this](const auto& one) { return ctx_.now >= one.second.last_came + kPartsKept; });
 }
 
