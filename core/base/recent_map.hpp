@@ -29,6 +29,7 @@ class RecentMap {
     auto before = older_.extract(key);
     return newest ? std::move(newest.mapped()) : before ? std::move(before.mapped()) : Value();
   }
+  bool contains(const Key& key) const { return recent_.contains(key) || older_.contains(key); }
   bool empty() const { return recent_.empty() && older_.empty(); }
   void expire(Time now) {
     if (now < period_ends_) return;

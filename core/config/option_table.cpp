@@ -61,7 +61,7 @@ const std::array kHubOptions{
     Option{"join_timeout", &H::join_timeout, Unit::duration,
            "how long a starting node waits for a silent seed"},
     Option{"drain_timeout", &H::drain_timeout, Unit::duration,
-           "how long a leaving node waits for its children to move"},
+           "how long a leaving node waits for its children to move, and for unsent publications"},
     Option{"deadlock_recovery_timeout", &H::deadlock_recovery_timeout, Unit::duration,
            "a lock of the event queue that is held longer is released and reported", 1},
     Option{"purge_interval", &H::purge_interval, Unit::duration,

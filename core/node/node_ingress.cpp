@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "core/base/freed_buffers.hpp"
 #include "core/base/mutation.hpp"
 #include "core/node/batch_writers.hpp"
 #include "core/node/open_answers.hpp"
@@ -84,7 +83,6 @@ std::size_t body_size(const protocol::Event& event) {
 
 [[gnu::always_inline]] inline Result<void> NodeIngress::send(OutgoingMessage& message, CallAnswer& answer) {
   if (home_.left()) return HomeProcess::error();
-  keep_freed_buffers(message.body.size());
   auto trace = next_trace();
   if (trace || node_.records_spans || (node_.tap != nullptr && node_.tap->open()))
     node_.process.observe(message, trace, answer);
@@ -167,7 +165,6 @@ Result<void> NodeIngress::broadcast(std::string_view tag, std::string_view messa
     life->hold(later, tag, message, std::move(body));
     return {};
   }
-  keep_freed_buffers(body.size());
   const QueueCost cost{body.size()};
   Command command{event::Broadcast{std::string(tag), std::string(message), std::move(body), everyone}};
   return push(command, LoopTraffic::kEveryBucket, cost);

@@ -110,7 +110,8 @@ void NodeLoop::take_commands() {
   if (node_.commands.take_burst())
     node_.callbacks.post([&queue = node_.commands] { queue.free_unused_memory(); });
   const auto limit = now_ + kCommandTime;
-  for (bool has_time = true; has_time && !taken_.done(); has_time = has_time_until(limit)) {
+  for (bool has_time = true; has_time && !taken_.done() && node_.core.takes_commands();
+       has_time = has_time_until(limit)) {
     auto& batch = taken_.first();
     execute(std::move(batch.items[batch.next++]));
   }
@@ -164,6 +165,7 @@ void NodeLoop::save_registry(bool is_last) {
 
 /// This opens the direct path, so the messages of this turn must be in their mailboxes.
 void NodeLoop::leave_buckets() {
+  if (taken_buckets_.empty() || !node_.core.takes_commands()) return;
   for (const auto bucket : taken_buckets_) node_.traffic.leave(bucket);
   taken_buckets_.clear();
 }

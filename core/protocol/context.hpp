@@ -14,6 +14,7 @@
 #include "core/protocol/published.hpp"
 #include "core/protocol/tally.hpp"
 #include "core/protocol/tap.hpp"
+#include "core/protocol/turn_shares.hpp"
 #include "processhub/config.hpp"
 #include "processhub/strategy/synchronization.hpp"
 #include "processhub/time.hpp"
@@ -36,6 +37,9 @@ class Rng {
   std::uint64_t state_;
 };
 
+/// Neither a move nor a leave waits for a receiver that has confirmed nothing for so long.
+inline constexpr Duration kSilentReceiver = std::chrono::seconds(3);
+
 /// For people: "1.5 s".
 std::string seconds_text(Duration time);
 /// "1 child", "7 children".
@@ -56,6 +60,7 @@ struct Context {
   Meters meters{};
   Tally tally{};
   Housekeeping housekeeping{};
+  TurnShares shares{identity.turn_share};
   TapSink* tap = nullptr;  ///< who watches the messages; mostly nobody
 
   NodeId self() const { return identity.self; }

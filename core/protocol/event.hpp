@@ -239,6 +239,13 @@ struct RoleTaken {
   std::uint64_t serial = 0;
   Role role = Role::active;
 };
+/// What a worker has sent since its start.
+struct WorkerOutput {
+  bool has_messages : 1 = false;
+  bool has_publications : 1 = false;
+
+  bool any() const { return has_messages || has_publications; }
+};
 /// The answer to FreezeWorker, once, unless the worker ends first.
 struct WorkerFrozen {
   std::uint64_t serial = 0;
@@ -249,6 +256,7 @@ struct WorkerFrozen {
   std::string why{};
   std::vector<PostedMessage> leftovers{};  ///< what it had not begun
   bool deferred = false;                   ///< it goes on because its may_move() is false
+  WorkerOutput output{};
 };
 /// The stored size of a durable entity has changed notably. Only with max_active_bytes.
 struct EntityResized {
@@ -289,6 +297,7 @@ struct WorkerDown {
   bool was_told_to_stop = false;         ///< that entity, by kStopEntity
   bool is_released = false;              ///< its last save has freed the entity's row
   std::uint64_t revision = 0;  ///< of a durable worker with a state: the last that the store has confirmed
+  WorkerOutput output{};
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.
 struct Undelivered {

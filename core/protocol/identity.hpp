@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/api/views.hpp"
+#include "core/protocol/turn_shares.hpp"
 #include "core/protocol/wire/type_offers.hpp"
 #include "core/store/store.hpp"
 #include "processhub/config.hpp"
@@ -49,6 +50,7 @@ struct Identity {
   std::shared_ptr<CurrentSubscriptions> subscriptions{};
   /// The note kSubscriptionNote, as it was stored at the start. None: this node cannot use its store's notes.
   std::optional<std::string> subscription_note{};
+  std::size_t turn_share = TurnShare::kUsual;  ///< only the simulator changes it
 
   void set_views_and_workflows(const WorkerTypes& all) {
     views = view_types_of(all);

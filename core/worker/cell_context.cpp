@@ -48,6 +48,7 @@ void CellContext::unheard(const Error& error) {
 
 void CellContext::cast_raw(std::string_view to, std::string_view message, Bytes body) {
   note_flow(*this, FlowSampler::Way::to_child, to);
+  note_message();
   send([](WorkerEvents& node, std::string_view id, std::string_view name,
           Bytes&& bytes) { node.cast_from_worker(id, name, std::move(bytes), {}); },
        to, message, std::move(body));
@@ -55,6 +56,7 @@ void CellContext::cast_raw(std::string_view to, std::string_view message, Bytes 
 
 void CellContext::broadcast_raw(std::string_view tag, std::string_view message, Bytes body) {
   note_flow(*this, FlowSampler::Way::to_tag, tag);
+  note_message();
   send(std::mem_fn(&WorkerEvents::broadcast_from_worker), tag, message, std::move(body), false);
 }
 
@@ -62,6 +64,7 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
                        bool named, std::function<void(Result<Bytes>)> then) {
   if (given_up()) return;
   if (!has_system_prefix(message)) note_flow(*this, FlowSampler::Way::to_child, to);
+  note_message();
   const auto& given = options.trace ? options.trace : present_trace();
   auto* exclusive = existing_exclusive_handlers();
   // The mark identifies the call in a cycle.
@@ -109,6 +112,7 @@ void CellContext::publish_typed(std::string_view topic, std::string_view message
   auto found = services().subscriptions().copies_of(topic, message, body, labelled);
   if (!found) throw std::invalid_argument(found.error().message);
   note_flow(*this, FlowSampler::Way::to_topic, topic);
+  output_.has_publications = true;
   tap_queued(*this, {.kind = "topic", .message = message, .topic = topic, .body = body});
   auto copies = std::move(*found);
   if (copies && durable_ && !mutated(Mutation::copy_misses_save)) {

@@ -18,10 +18,12 @@ void WorkerHub::dispatch(std::string name, Bytes body, Scope scope, int priority
 }
 
 void WorkerHub::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
+  context_.note_message();
   context_.send(std::mem_fn(&WorkerEvents::cast_from_worker), id, message, std::move(body), to);
 }
 
 void WorkerHub::broadcast_all(std::string_view tag, std::string_view message, Bytes body) {
+  context_.note_message();
   context_.send(std::mem_fn(&WorkerEvents::broadcast_from_worker), tag, message, std::move(body), true);
 }
 

@@ -39,7 +39,7 @@ LIMITS = {
 # Beside 1,000 idle clients, or 2,000 patterns that do not match, a publication takes no more instructions. To
 # visit each of them in a turn would cost more than the publication itself.
 BYSTANDERS, MOST_GROWTH = ("publish+clients", "publish+patterns"), 1.3
-# Of a remote echo of 1 MiB, with glibc's defaults. Each buffer that is not reused takes 256.
+# Of a remote echo of 1 MiB, with hubd's settings for glibc. Each buffer that is not reused takes 256.
 MOST_PAGE_FAULTS = 100
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
@@ -120,8 +120,9 @@ def costs(program, way):
 
 
 def page_faults_of_echo(program):
-    way, defaults = ("remote", "large"), {**os.environ, "GLIBC_TUNABLES": ""}
-    return one_more(way, (int(one.stdout.split()[1]) for one in both_runs([], program, way, defaults)))
+    tunables = "glibc.malloc.trim_threshold=67108864:glibc.malloc.mmap_threshold=33554432"
+    way, settings = ("remote", "large"), {**os.environ, "GLIBC_TUNABLES": tunables}
+    return one_more(way, (int(one.stdout.split()[1]) for one in both_runs([], program, way, settings)))
 
 
 def is_exceeded(what, name, cost, limit):

@@ -131,7 +131,7 @@ void ClusterWiring::on_client_request(std::uint64_t client, const PrincipalPtr& 
     hub_.links.clients().send(client, reply_to(request, take_crash_report(*who, request.args)));
     return;
   }
-  if (hub_.topics.on_client(client, request) || hub_.calls.on_client(client, request)) return;
+  if (hub_.topics.on_client(client, request) || hub_.calls.broadcasts().on_client(client, request)) return;
   effect::AdminQuery query{client, request.request, std::move(request.verb), std::move(request.args), {}};
   query.who = who;
   query.entity_types = hub_.placement.facts().partitions().types();

@@ -80,7 +80,7 @@ void Purge::tick() {
   for (auto node : membership_.forget_superseded(has_table)) {
     registry_sync_.forget(node);
     publications_.forget(node);
-    topics_.receiver().forget(node);
+    topics_.forget(node);
   }
   topics_.purge();
 }

@@ -40,8 +40,22 @@ void Departure::on(const event::LeaveCluster& e) {
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
            "leaving: handing over " + std::to_string(supervisor_.count()) + " children");
-  links_.clients().announce_leave();
+  notify_clients();
   if (!must_join_first()) membership_.set_status(MemberStatus::leaving);
+}
+
+/// A client that is notified stops listening here. So a subscriber first gets its backlog, and, if it has no
+/// other node, what the workers publish as they stop.
+void Departure::notify_clients() {
+  constexpr Duration kPoll = std::chrono::milliseconds(100);
+  const auto& feeds = topics_.clients();
+  const bool is_last = nobody_stays();
+  const bool has_more = is_last && (supervisor_.count() != 0 || topics_.is_passing_on());
+  const bool keeps_some = links_.clients().announce_leave([&](std::uint64_t client) {
+    return !said_ && feeds.subscribes(client) && (has_more || feeds.is_reading_backlog(client));
+  });
+  clients_due_ = keeps_some ? ctx_.now + kPoll : kNever;
+  if (keeps_some && is_last && supervisor_.count() == 0) topics_.sender().close_gate();
 }
 
 /// A client may have chosen this node for its messages, and only a member can forward them. The same holds
@@ -59,12 +73,15 @@ void Departure::terminate(const std::string& why) {
 }
 
 Time Departure::next_deadline() const {
-  return std::min(until_, said_ || ctx_.now >= farewell_until_ ? kNever : farewell_until_);
+  return std::min(
+      {until_, clients_due_, drop_at_, said_ || ctx_.now >= farewell_until_ ? kNever : farewell_until_});
 }
 
 void Departure::check() {
   answer_farewells();
   if (!token_) return;
+  if (clients_due_ != kNever) notify_clients();
+  if (ctx_.now >= drop_at_) drop_unsent();
   if (membership_.status() != MemberStatus::leaving) {
     if (must_join_first()) return;
     membership_.set_status(MemberStatus::leaving);
@@ -77,7 +94,7 @@ void Departure::check() {
     if (is_ready() && quorum_.retire()) say_leave();
     return;
   }
-  if (late || (links_.all_idle() && supervisor_.count() == 0)) end();
+  if (late || (links_.all_idle() && supervisor_.count() == 0 && !unsent_.is_awaited())) end();
 }
 
 /// No child moves while a member is silent. So half of drain_timeout is kept until that member is back, or
@@ -98,7 +115,8 @@ bool Departure::nobody_stays() const {
 bool Departure::is_ready() {
   const bool passed_on = calls_.held() == 0 || membership_.up_peers().empty();  // or there is nobody for it
   const bool drained = (supervisor_.count() == 0 && !placement_.busy() && requests_.idle() && passed_on &&
-                        links_.clients().all_gone() && has_stored_sends() && has_passed_events()) ||
+                        calls_.broadcasts().is_idle() && links_.clients().all_gone() && has_stored_sends() &&
+                        has_passed_events()) ||
                        mutated(Mutation::leaves_at_once);
   if (ctx_.now >= until_ && !rest_ends_) end_rest();
   if (!rest_ends_) return drained && said_farewell();
@@ -121,6 +139,7 @@ bool Departure::has_passed_events() {
 void Departure::end_rest() {
   rest_ends_ = true;
   until_ = ctx_.now + kLastWait;
+  drop_at_ = ctx_.now + kLastWait / 2;
   if (supervisor_.count() == 0 && has_stored_sends()) return;
   if (supervisor_.count() == 0) {
     left_as_ = Error{ErrorCode::timeout, "sent messages could not be stored within drain_timeout"};
@@ -133,23 +152,30 @@ void Departure::end_rest() {
   supervisor_.stop_all(StopReason::shutdown);
 }
 
+/// Only a receiver that makes progress would have got its publications with more time.
+void Departure::drop_unsent() {
+  drop_at_ = kNever;
+  const bool lacks_time = unsent_.is_awaited();
+  unsent_.drop();
+  if (const auto dropped = unsent_.dropped_text(); lacks_time && left_as_ && !dropped.empty())
+    left_as_ = Error{ErrorCode::timeout, dropped + " could not be sent within drain_timeout"};
+}
+
 /// This node has nothing any more. True when nobody will send it anything, and all is where it belongs.
 bool Departure::said_farewell() {
-  constexpr Duration kPatience = std::chrono::seconds(3);  // with nodes that do not know this message
   if (farewell_until_ == kNever) {
-    farewell_until_ = ctx_.now + kPatience;
-    if (!membership_.up_peers().empty()) topics_.sender().close_gate();
+    farewell_until_ = ctx_.now + kSilentReceiver;
+    if (!membership_.up_peers().empty() || topics_.clients().owe_all_so_far()) topics_.sender().close_gate();
     for (auto peer : membership_.up_peers()) {
       topics_.sender().tell_mark(peer);
       if (links_.send(peer, Lane::control, Farewell{})) farewells_.insert(peer);
     }
   }
-  if (topics_.sender().is_sending()) farewell_until_ = ctx_.now + kPatience;
+  const auto awaited_until = unsent_.awaited_until();
+  farewell_until_ = std::max(farewell_until_, awaited_until.value_or(Time::min()));
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = rest_ends_ || calls_.open_calls().size() == 0 || membership_.up_peers().empty();
-  const bool has_sent_all = links_.data_idle() && !topics_.sender().has_unsent() &&
-                            !topics_.sender().owes_strangers() && !topics_.workers().has_cursors_to_send() &&
-                            !topics_.workers().has_unsent_cursors() &&
+  const bool has_sent_all = awaited_until <= ctx_.now && !topics_.sender().owes_strangers() &&
                             topics_.subscriptions().has_stored_leave();
   return (farewells_.empty() && has_sent_all && answered && !quorum_.owes_admission()) ||
          ctx_.now >= farewell_until_;
@@ -180,19 +206,23 @@ void Departure::say_leave() {
   registry_sync_.flush_rows();
   quorum_.leave();
   links_.clients().close();
+  drop_unsent();
   for (const auto peer : membership_.up_peers()) topics_.sender().tell_mark(peer);
   membership_.say_leave(registry_sync_.own_version());
   for (auto& line : ctx_.tally.take_all(ctx_.now))
     ctx_.emit(std::move(line));  // nobody would tell them later
   ctx_.log(LogPart::hub, LogLevel::info, "drained: leaving the cluster");
   said_ = true;
+  notify_clients();
   until_ = ctx_.now + kLastWait;
 }
 
 void Departure::end() {
   left_ = true;
-  until_ = kNever;
+  until_ = drop_at_ = kNever;
   const Error stopped{ErrorCode::stopped, "the hub has stopped"};
+  unsent_.drop();
+  unsent_.log_remainder();
   topics_.on_end();
   requests_.fail_all(stopped);
   calls_.fail_all(stopped);

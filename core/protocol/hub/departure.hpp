@@ -10,6 +10,7 @@
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/hub/commands.hpp"
+#include "core/protocol/hub/unsent_output.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/messaging/call_router.hpp"
@@ -42,6 +43,8 @@ class Departure {
  private:
   bool must_join_first() const;
   bool nobody_stays() const;
+  void notify_clients();
+  void drop_unsent();
   void await_verdict();
   bool is_ready();
   bool has_stored_sends();
@@ -63,6 +66,9 @@ class Departure {
   CallRouter& calls_;
   Topics& topics_;
   Commands& commands_;
+  UnsentOutput unsent_{ctx_, links_, topics_};
+  Time clients_due_{kNever};  ///< some have not been notified, and may have fallen silent by then
+  Time drop_at_{kNever};      ///< what is unsent, so that its reports have time to arrive
   std::optional<std::uint64_t> last_send_{};
   Time last_event_{kNever};
   std::optional<Token> token_{};

@@ -109,6 +109,26 @@ void Dispatcher::on(event::WorkerFrozen& e) {
   for (auto& message : unposted) on(message);
   hub_.topics.workers().on_worker_frozen(e.serial, e.leftovers);
   hub_.supervisor.on(e);
+  hub_.own.moving_senders.on_frozen(e.serial, e.output);
+}
+
+/// While the end of a worker waits, its cursor holds its publications.
+void Dispatcher::on(event::WorkerDown& e) {
+  if (!hub_.own.moving_senders.must_wait(e)) return end_worker(e);
+  hub_.topics.workers().on_worker_frozen(e.serial, e.leftovers);
+  hub_.own.moving_senders.keep(std::move(e));
+}
+
+void Dispatcher::end_worker(event::WorkerDown& down) {
+  hub_.topics.workers().on_worker_down(down.serial, down.leftovers);
+  hub_.supervisor.on(down);
+}
+
+void Dispatcher::release_senders() {
+  for (auto& [down, ready, target] : hub_.own.moving_senders.take_released()) {
+    if (down) end_worker(*down);
+    if (ready) hub_.handover.on(target, *ready);
+  }
 }
 
 void Dispatcher::on(event::Undelivered& e) {

@@ -19,10 +19,13 @@ class Dispatcher {
   /// Bypasses the queue.
   void handle_now(Event& event);
   void handle(NodeId from, Message& message);
+  /// Handles the steps of moves that no longer wait for earlier messages.
+  void release_senders();
 
  private:
   /// `by`: the node whose session brought a copy; no node: it arrived through the subscription.
   void take_publication(std::string_view frame, NodeId by);
+  void end_worker(event::WorkerDown& down);
 
   // -- events
   void on(event::LinkFrame& e) { hub_.links.on(e); }
@@ -52,12 +55,12 @@ class Dispatcher {
   void on(event::SendMessage& e) { hub_.calls.on(std::move(e)); }
   void on(event::SendMessages& e) { hub_.data_path.on(e); }
   void on(event::SendAnswers& e) { hub_.data_path.on(e); }
-  void on(event::Broadcast& e) { hub_.calls.on(std::move(e)); }
+  void on(event::Broadcast& e) { hub_.calls.broadcasts().on(std::move(e)); }
   void on(event::PublishTopic& e) { hub_.topics.on(std::move(e)); }
   void on(event::SubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::UnsubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::PublicationsDropped& e) { hub_.topics.on(e); }
-  void on(event::AskTopicPosition& e) { hub_.topics.history().on(e, hub_.membership); }
+  void on(event::AskTopicPosition& e) { hub_.topics.on(e); }
   void on(event::LockQueue& e) { hub_.own.commands.on(e); }
   void on(event::UnlockQueue& e) { hub_.own.commands.on(e); }
   void on(event::DispatchEvent& e);
@@ -73,10 +76,7 @@ class Dispatcher {
   void on(event::EntityResized& e) { hub_.activations.limits().on(e); }
   void on(event::HostReadiness& e) { hub_.membership.set_host_ready(hash64(e.type), e.is_ready); }
   void on(event::WorkerPrepared& e) { hub_.supervisor.on(e); }
-  void on(event::WorkerDown& e) {
-    hub_.topics.workers().on_worker_down(e.serial, e.leftovers);
-    hub_.supervisor.on(e);
-  }
+  void on(event::WorkerDown& e);
   void on(event::Undelivered& e);
   void on(event::WorkerAnswer& e) { hub_.calls.on(std::move(e)); }
   void on(event::CrashReported& e);
@@ -141,7 +141,9 @@ class Dispatcher {
 
   void on(NodeId from, OptionNews& m) { hub_.option_change.on(from, m); }
   void on(NodeId from, HandoverState& m) { hub_.handover.on(from, m); }
-  void on(NodeId from, HandoverReady& m) { hub_.handover.on(from, m); }
+  void on(NodeId from, HandoverReady& m) {
+    if (!hub_.own.moving_senders.keeps(from, m)) hub_.handover.on(from, m);
+  }
   void on(NodeId from, HandoverCommit& m) { hub_.handover.on(from, m); }
   void on(NodeId from, HandoverAbort& m) { hub_.handover.on(from, m); }
 
@@ -162,10 +164,11 @@ class Dispatcher {
     if (!m.more) hub_.statics.look_again();
   }
 
-  void on(NodeId from, TopicNews& m) { hub_.topics.receiver().on(from, std::move(m)); }
-  void on(NodeId from, TopicMark& m) { hub_.topics.receiver().on(from, m); }
+  void on(NodeId from, TopicNews& m) { hub_.topics.on(from, std::move(m)); }
+  void on(NodeId from, TopicMark& m) { hub_.topics.on(from, m); }
+  void on(NodeId from, TopicHold& m) { hub_.topics.sender().on(from, m); }
   void on(NodeId from, TopicAsk& m) { hub_.topics.sender().on(from, m); }
-  void on(NodeId from, TopicReplay& m) { hub_.topics.receiver().on(from, std::move(m)); }
+  void on(NodeId from, TopicReplay& m) { hub_.topics.on(from, std::move(m)); }
   void on(NodeId from, TopicPlace& m) {
     const auto uid = m.uid ? m.uid : m.owner;
     hub_.topics.workers().on(from, std::move(m));

@@ -38,17 +38,29 @@ void tick(Parts& hub) {
 
 /// Of the parts that the data path does not change.
 Time control_deadline(const Parts& hub) {
-  return std::min({hub.membership.next_deadline(),    hub.hearing.next_deadline(),
-                   hub.quorum.next_deadline(),        hub.registry_sync.next_deadline(),
-                   hub.supervisor.next_deadline(),    hub.requests.next_deadline(),
-                   hub.calls.next_deadline(),         hub.topics.next_deadline(),
-                   hub.handover.next_deadline(),      hub.placement.next_deadline(),
-                   hub.balancer.next_deadline(),      hub.families.next_deadline(),
-                   hub.durables.next_deadline(),      hub.own.last_words.next_deadline(),
-                   hub.own.announcer.next_deadline(), hub.own.purge.next_deadline(),
-                   hub.own.departure.next_deadline(), hub.ctx.tally.next_deadline(),
-                   hub.own.commands.next_deadline(),  hub.restarts.next_deadline(),
-                   hub.activations.next_deadline(),   hub.store_poll.next_deadline()});
+  return std::min({hub.membership.next_deadline(),
+                   hub.hearing.next_deadline(),
+                   hub.quorum.next_deadline(),
+                   hub.registry_sync.next_deadline(),
+                   hub.supervisor.next_deadline(),
+                   hub.requests.next_deadline(),
+                   hub.calls.next_deadline(),
+                   hub.topics.next_deadline(),
+                   hub.handover.next_deadline(),
+                   hub.placement.next_deadline(),
+                   hub.balancer.next_deadline(),
+                   hub.families.next_deadline(),
+                   hub.durables.next_deadline(),
+                   hub.own.last_words.next_deadline(),
+                   hub.own.announcer.next_deadline(),
+                   hub.own.purge.next_deadline(),
+                   hub.own.departure.next_deadline(),
+                   hub.ctx.tally.next_deadline(),
+                   hub.own.commands.next_deadline(),
+                   hub.restarts.next_deadline(),
+                   hub.activations.next_deadline(),
+                   hub.store_poll.next_deadline(),
+                   hub.own.moving_senders.next_deadline()});
 }
 
 void restore_registry(Parts& hub) {
@@ -132,6 +144,7 @@ bool HubCore::run(Time now, Effects& fx, std::size_t slice) {
 bool HubCore::keep_house(std::size_t slice) {
   hub_.quarantine.apply();
   if (hub_.ctx.now >= next_deadline()) tick(hub_);
+  wired_->dispatcher.release_senders();
   hub_.placement.look();
   hub_.own.commands.begin_slice(slice);
   while (auto next = hub_.own.commands.next()) wired_->dispatcher.handle_now(*next);
@@ -143,6 +156,7 @@ bool HubCore::keep_house(std::size_t slice) {
   more = hub_.placement.work(slice) || more;
   more = hub_.registry_sync.work(slice) || more;
   more = hub_.calls.work() || more;
+  more = hub_.topics.work() || more;
   if (auto ids = hub_.registry.take_inserted(); !ids.empty()) {
     hub_.families.on_inserted(ids);
     hub_.statics.look_again(ids);
@@ -168,10 +182,12 @@ Time HubCore::next_deadline() const {
 }
 
 bool HubCore::kept_house() const { return hub_.ctx.housekeeping.is_active(); }
+bool HubCore::takes_commands() const { return !hub_.calls.broadcasts().holds_commands(); }
 
 void HubCore::flush(Time now, Effects& fx) {
   begin(now, fx);
   hub_.topics.flush();
+  hub_.ctx.shares.renew();
   if (!kept_house()) return hub_.links.flush();
   control_deadline_.reset();
   hub_.placement.flush();
@@ -218,11 +234,13 @@ void HubCore::end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& f
 
 void HubCore::step_at_end(Event&& event, Effects& fx) {
   hub_.ctx.fx = &fx;
+  hub_.topics.stop_pacing();
   wired_->dispatcher.handle(std::move(event));
 }
 
 void HubCore::end_events(Effects& fx) {
   hub_.ctx.fx = &fx;
+  hub_.topics.stop_pacing();
   hub_.own.commands.end_events(!hub_.membership.up_peers().empty());
 }
 

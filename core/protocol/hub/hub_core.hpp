@@ -48,6 +48,8 @@ class Core {
   virtual Time next_deadline() const = 0;
   /// False: this turn has only moved calls and answers, so the registry and the members are unchanged.
   virtual bool kept_house() const = 0;
+  /// False: the next commands could overtake a broadcast, which further turns have to finish first.
+  virtual bool takes_commands() const { return true; }
   /// No turn of a worker may start later, by the clock that gives `now`. Changes with every call above.
   virtual Time turns_until() const = 0;
 
@@ -94,6 +96,7 @@ class HubCore final : public Core {
   void flush(Time now, Effects& fx) override;
   Time next_deadline() const override;
   bool kept_house() const override;
+  bool takes_commands() const override;
   Time turns_until() const override;
   std::vector<RegistryChange> take_registry_changes() override;
   std::optional<ClusterSnapshot> take_cluster_change() override;

@@ -102,6 +102,8 @@ Parts::Own::Own(Parts& hub, MaintenanceEvents& events)
                 hub.statics, maintenance),
       purge(hub.ctx, hub.registry, hub.publications, hub.membership, hub.registry_sync, hub.topics),
       census(hub.registry, hub.ctx.identity, hub.ctx.config.roles,
-             [&hub](NodeId node) { return node == hub.ctx.self() || hub.membership.is_up(node); }) {}
+             [&hub](NodeId node) { return node == hub.ctx.self() || hub.membership.is_up(node); }),
+      moving_senders({hub.ctx, hub.registry, hub.links, hub.membership, hub.supervisor, hub.handover,
+                      hub.calls, hub.topics}) {}
 
 }  // namespace processhub::protocol

@@ -15,6 +15,7 @@
 #include "core/protocol/hub/departed_nodes.hpp"
 #include "core/protocol/hub/departure.hpp"
 #include "core/protocol/hub/maintenance.hpp"
+#include "core/protocol/hub/moving_senders.hpp"
 #include "core/protocol/hub/settlement.hpp"
 #include "core/protocol/hub/stall_guard.hpp"
 #include "core/protocol/links/links.hpp"
@@ -105,6 +106,7 @@ struct Parts {
     Announcer announcer;
     Purge purge;
     Census census;
+    MovingSenders moving_senders;
   };
   Own own;
 };

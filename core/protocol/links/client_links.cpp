@@ -65,12 +65,15 @@ Time ClientLinks::greeted(std::uint64_t client) const {
   return found == by_key_.end() ? ctx_.now : found->second->greeted;
 }
 
-void ClientLinks::announce_leave() {
-  leaving_ = true;
-  for (auto& client : clients_) {
-    touch(client);
-    client.session.send(Lane::control, Leaving{ctx_.self(), 0});
-  }
+bool ClientLinks::announce_leave(const std::function<bool(std::uint64_t)>& keeps) {
+  if (!std::exchange(leaving_, true))
+    for (const auto& client : clients_) kept_.push_back(client.session.id());
+  std::erase_if(kept_, [&](std::uint64_t client) {
+    if (contains(client) && keeps(client)) return false;
+    send(client, Leaving{ctx_.self(), 0});
+    return true;
+  });
+  return !kept_.empty();
 }
 
 /// A leaving node asks in each turn, so the client that it waited for last is tried first.
@@ -104,6 +107,28 @@ void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
   handshake_.refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), why, 0, false});
 }
 
+/// `take(deliver, skim)` is false if the session has to end.
+template <class Take>
+void ClientLinks::take_parts(Client& client, Take take) {
+  touch(client);
+  const auto deliver = [this, &client](const Part& part) { on_part(client.session.id(), client, part); };
+  const auto skim = [this, &client](std::string_view parts) {
+    const auto rest_of_parts = events_.on_client_parts(client.session.id(), *client.who, parts);
+    if (rest_of_parts.size() != parts.size()) client.calls = true;
+    return rest_of_parts;
+  };
+  if (!take(deliver, skim)) on_goodbye(client.session.id());
+}
+
+void ClientLinks::resume(std::uint64_t key) {
+  const auto found = by_key_.find(key);
+  if (found == by_key_.end()) return;
+  auto& client = *found->second;
+  take_parts(client, [&](const auto& deliver, const auto& skim) {
+    return client.session.resume(ctx_.now, deliver, skim);
+  });
+}
+
 bool ClientLinks::on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest) {
   const auto found = by_key_.find(header.session);
   if (found == by_key_.end()) return false;
@@ -114,14 +139,9 @@ bool ClientLinks::on_frame(const Principal& sender, const SessionHeader& header,
     return false;
   client.last_heard = ctx_.now;
   clients_.splice(clients_.end(), clients_, found->second);
-  touch(client);
-  const auto deliver = [this, &client](const Part& part) { on_part(client.session.id(), client, part); };
-  const auto skim = [this, &client](std::string_view parts) {
-    const auto rest_of_parts = events_.on_client_parts(client.session.id(), *client.who, parts);
-    if (rest_of_parts.size() != parts.size()) client.calls = true;
-    return rest_of_parts;
-  };
-  if (!client.session.on_frame(ctx_.now, header, rest, deliver, skim)) on_goodbye(header.session);
+  take_parts(client, [&](const auto& deliver, const auto& skim) {
+    return client.session.on_frame(ctx_.now, header, rest, deliver, skim);
+  });
   return true;
 }
 
@@ -207,17 +227,25 @@ std::span<const std::uint64_t> ClientLinks::touched() {
   return touched_;
 }
 
+/// A large publication is copied for each of its clients, so they take turns.
 void ClientLinks::flush_touched() {
-  for (const auto key : touched()) {
-    const auto known = by_key_.find(key);
+  constexpr std::size_t kBytesOfATurn = 8 << 20;
+  const auto all = touched();
+  std::size_t bytes = 0;
+  auto next = all.begin();
+  for (; next != all.end() && bytes < kBytesOfATurn; ++next) {
+    const auto known = by_key_.find(*next);
     if (known == by_key_.end()) continue;
     auto& client = *known->second;
+    const auto before = client.session.under_way(Lane::data);
     client.session.flush(ctx_.now, [&](Bytes frame) {
       ctx_.emit(effect::SendRoute{client.route, std::move(frame)});
     });
+    bytes += client.session.under_way(Lane::data) - before;
     reschedule(client);
   }
-  touched_.clear();
+  touched_.erase(touched_.begin(), touched_.begin() + (next - all.begin()));
+  is_flush_cut_short_ = !touched_.empty();
 }
 
 /// Each frame of a busy client postpones its deadline. One needless wake-up is cheaper than following that.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <set>
 #include <span>
@@ -42,6 +43,12 @@ class ClientLinks {
     touch(*known->second);
     return &known->second->session;
   }
+  /// Of a client that has not gone.
+  const LinkSession& session(std::uint64_t client) const { return by_key_.at(client)->session; }
+  /// While one of its requests is handled: the following ones wait until resume(), and so do its calls.
+  void pause(std::uint64_t client) { by_key_.at(client)->session.pause(); }
+  /// Handles what has waited. The client may have gone.
+  void resume(std::uint64_t client);
   bool contains(std::uint64_t client) const { return by_key_.contains(client); }
   /// Of a client that has not gone: who it is, and the same as the extension of its calls.
   const CallerPtr& caller_of(std::uint64_t client) const { return by_key_.at(client)->caller; }
@@ -54,8 +61,9 @@ class ClientLinks {
   /// When its hello was answered; now, if it has gone.
   Time greeted(std::uint64_t client) const;
 
-  /// This node is leaving: all clients, later ones too, are asked to use another node.
-  void announce_leave();
+  /// This node is leaving: all clients, later ones too, are asked to use another node. A client for which
+  /// `keeps` is true is considered again at the next call. Returns whether there is one.
+  bool announce_leave(const std::function<bool(std::uint64_t client)>& keeps);
   /// This node has left, and refuses new clients.
   void close() { closed_ = true; }
   /// Every client knows that this node is leaving, and none that sent messages is still connected. A silent
@@ -75,7 +83,9 @@ class ClientLinks {
   void flush() {
     if (!touched_.empty() || next_deadline() <= ctx_.now) flush_touched();
   }
-  Time next_deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
+  Time next_deadline() const {
+    return is_flush_cut_short_ ? Time::zero() : due_.empty() ? kNever : due_.begin()->first;
+  }
 
  private:
   struct Client {
@@ -104,6 +114,8 @@ class ClientLinks {
     if (session != nullptr && ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
     return session;
   }
+  template <class Take>
+  void take_parts(Client& client, Take take);
   void on_part(std::uint64_t key, Client& client, const Part& part);
   bool make_room(const Hello& newcomer);
   void refuse_one_too_many(RouteId route, const Hello& hello);
@@ -118,7 +130,9 @@ class ClientLinks {
   std::set<std::pair<RouteId, std::uint64_t>> by_route_{};
   std::vector<std::uint64_t> touched_{};
   std::set<std::pair<Time, std::uint64_t>> due_{};
-  std::uint64_t waited_for_ = 0;  ///< by all_gone()
+  std::uint64_t waited_for_ = 0;       ///< by all_gone()
+  std::vector<std::uint64_t> kept_{};  ///< they have not been notified that this node is leaving
+  bool is_flush_cut_short_ = false;
   bool leaving_ = false;
   bool closed_ = false;
 };

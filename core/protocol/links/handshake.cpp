@@ -42,7 +42,7 @@ Hello Handshake::own_hello() {
   h.options = options_;
   h.longest_message = limits().max_message;
   h.options_rank = events_.options_rank();
-  h.reports_losses = true;
+  h.reports_losses = h.paces_topics = true;
   h.age = std::max(ctx_.now - ctx_.began, Duration(1));
   return h;
 }

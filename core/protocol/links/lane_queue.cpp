@@ -38,7 +38,7 @@ LaneQueue::Frames& LaneQueue::open(Flow flow) {
 
 /// One with room for so many bytes more, behind all else of the flow.
 Bytes& LaneQueue::frame_for(Flow flow, std::size_t size) {
-  if (flow < kFeed && !flows_wait() && first_.size() + size <= kLongestFrame) {
+  if (flow < kBacklogs && !flows_wait() && first_.size() + size <= kLongestFrame) {
     if (first_.empty()) first_ = new_frame();
     return first_;
   }
@@ -76,6 +76,14 @@ void LaneQueue::push_long(Flow flow, std::uint16_t kind, std::string_view head,
   put_part_header(start, kind, static_cast<std::uint32_t>(head.size() + body->size() + end.size()));
   start.append(head);
   open(flow).push_back({std::move(start), std::make_unique<Uncut>(Uncut{std::move(body), Bytes(end), 0})});
+}
+
+void LaneQueue::mark() {
+  ++last_mark_;
+  marked_ = waiting_ & ~bit(kLast) & ~bit(kBacklogs);
+  for (Flow flow = 0; flow < kFlows; ++flow)
+    if ((marked_ & bit(flow)) != 0) flows_[flow].back().ends_mark = last_mark_;
+  if (!first_.empty()) marked_ |= bit(kLast);
 }
 
 /// The next frame of a long part. After the last one nothing is uncut.
@@ -117,6 +125,7 @@ Bytes LaneQueue::take_from(Flow flow) {
   PH_CHECK(!queue.empty());
   auto& first = queue.front();
   auto frame = first.uncut ? cut(first) : std::move(first.bytes);
+  if (!first.uncut && first.ends_mark == last_mark_) marked_ &= ~bit(flow);
   if (!first.uncut) queue.pop_front();
   if (queue.empty()) waiting_ &= ~bit(flow);
   if (flow == kFeed) {
@@ -129,6 +138,7 @@ Bytes LaneQueue::take_from(Flow flow) {
 Bytes LaneQueue::take() {
   if (!first_.empty()) {
     auto frame = std::exchange(first_, {});
+    marked_ &= ~bit(kLast);
     fill_up(frame);
     return frame;
   }

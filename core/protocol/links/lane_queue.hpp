@@ -25,8 +25,10 @@ class LaneQueue {
   /// Filled from an outbox, as the window allows. It always has frames of its own, so that they can be
   /// counted.
   static constexpr Flow kFeed = kFlows - 1;
+  /// The backlogs of moving workers. They share publications, so they need one order.
+  static constexpr Flow kBacklogs = kFlows - 2;
   /// Short answers need no order, and wait behind no flood and no long message.
-  static constexpr Flow kShortAnswers = kFlows - 2;
+  static constexpr Flow kShortAnswers = kFlows - 3;
   static Flow flow_of(std::uint64_t hash) { return static_cast<Flow>(hash % kShortAnswers); }
 
   /// `body` may be of any length.
@@ -41,6 +43,11 @@ class LaneQueue {
                  std::string_view end = {});
   bool empty() const { return waiting_ == 0 && first_.empty(); }
   bool last_waits() const { return !last_.empty(); }
+  bool has_backlogs() const { return (waiting_ & (std::uint64_t{1} << kBacklogs)) != 0; }
+  /// Marks all that waits now, except in kLast and kBacklogs. It replaces an earlier mark.
+  void mark();
+  /// take() has not returned all that was marked.
+  bool has_marked() const { return marked_ != 0; }
   /// The bytes of all parts that take() has returned of kFeed.
   std::uint64_t feed_taken() const { return feed_taken_; }
   /// The next frame: room for a session header whose flags are set, then parts or a piece of one. Not if
@@ -61,6 +68,7 @@ class LaneQueue {
   struct Frame {
     Bytes bytes{};
     std::unique_ptr<Uncut> uncut{};  ///< if there is one, `bytes` is only what goes before its next piece
+    std::uint64_t ends_mark = 0;     ///< it was the last of its flow at the mark with this number
   };
   using Frames = Fifo<Frame>;
   static constexpr Flow kNone = 0xFF;
@@ -79,6 +87,8 @@ class LaneQueue {
   Frames last_{};
   std::vector<Frames> flows_{};  ///< none until a flow is used
   std::uint64_t waiting_ = 0;    ///< a bit for each flow that has frames
+  std::uint64_t marked_ = 0;  ///< a bit for each flow that has marked frames; that of kLast is for `first_`
+  std::uint64_t last_mark_ = 0;
   std::uint64_t feed_taken_ = 0;
   std::size_t last_feed_frame_ = 0;  ///< its size; a frame that grows is copied several times
   Flow turn_ = 0;                    ///< the flow to be looked at first

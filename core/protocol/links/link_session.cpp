@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/check.hpp"
-#include "core/base/freed_buffers.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -71,18 +70,42 @@ bool LinkSession::send_long(Lane lane, std::uint16_t kind, std::string_view head
   if (size > limits_.max_message || !takes(lane, tail, how)) return false;
   auto& out = lanes_[static_cast<int>(lane)];
   out.long_bytes += size + kPartHeaderSize;
-  if (lane == Lane::data) keep_freed_buffers(size);
   out.queue.push_long(how.flow, kind, head, std::make_shared<const Bytes>(std::exchange(tail, {})));
   return true;
+}
+
+/// Of the data lane, as far as the next flush() can use it.
+std::uint64_t LinkSession::free_window() const {
+  const auto& out = lanes_[static_cast<int>(Lane::data)];
+  const auto window = std::min(out.window, limits_.window_bytes);
+  return std::min(window - std::min(window, out.under_way), kBytesOfAFlush);
 }
 
 /// A message that waits for the end of all flows gets its turn first.
 bool LinkSession::wants_feed() const {
   const auto& out = lanes_[static_cast<int>(Lane::data)];
   if (out.queue.last_waits() || fed_ - out.feed_acknowledged >= limits_.ring_bytes / 4) return false;
-  const auto window = std::min(out.window, limits_.window_bytes);
-  const auto free = std::min(window - std::min(window, out.under_way), kBytesOfAFlush);
-  return fed_ - out.queue.feed_taken() < free + kFrameTarget;
+  return fed_ - out.queue.feed_taken() < free_window() + kFrameTarget;
+}
+
+std::uint64_t LinkSession::backlog_room() const {
+  const auto& queue = lanes_[static_cast<int>(Lane::data)].queue;
+  return queue.has_backlogs() || queue.last_waits() ? 0 : free_window() + kFrameTarget;
+}
+
+void LinkSession::mark() {
+  lanes_[static_cast<int>(Lane::data)].queue.mark();
+  marked_upto_.reset();
+}
+
+bool LinkSession::poll_mark(Time now) {
+  const auto& out = lanes_[static_cast<int>(Lane::data)];
+  if (out.queue.has_marked()) return false;
+  if (!marked_upto_) {
+    marked_upto_ = out.next_seq - 1;
+    if (!out.unacked.empty() && !asks_) ask_due_ = now;
+  }
+  return out.unacked.empty() || out.unacked.front().seq > *marked_upto_;
 }
 
 std::uint64_t LinkSession::feed(std::uint16_t kind, const FeedPart& part) {
@@ -137,7 +160,7 @@ void LinkSession::flush_lane(Time now, Lane lane, const Emit& emit, bool& sent) 
   out.lost_upto = 0;
   const auto enough = out.under_way + kBytesOfAFlush;
   while (!out.queue.empty() && has_room(out) && out.under_way < enough) {
-    if (out.unacked.empty()) out.waits_since = now;
+    if (out.unacked.empty()) out.waits_since = out.progressed = now;
     out.unacked.push_back({out.next_seq++, out.queue.take(), now, out.queue.feed_taken()});
     out.under_way += out.unacked.back().frame.size();
     emit_frame(lane, out.unacked.back(), emit);
@@ -293,7 +316,7 @@ void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
   }
   out.feed_acknowledged = last.feed_taken;
   out.under_way -= bytes;
-  out.waits_since = now;
+  out.waits_since = out.progressed = now;
   learn(now, out, last, bytes, behind_loss);
   refused_wait_ = Duration::zero();
   waiting_since_ = all_confirmed() ? kNever : now;
@@ -326,30 +349,46 @@ bool LinkSession::on_frame(Time now, const SessionHeader& h, std::string_view re
   if (h.seq <= in.received) return true;
   // What is delivered may bring another frame of this session along, through a relay: it takes its turn.
   const bool next = h.seq == in.received + 1;
-  if (!next || in.delivering) {
-    in.gap = in.gap || !next;
+  if (!next || in.delivering || is_paused_) {
+    in.gap = in.gap || (!next && !is_paused_);
     if (in.early.size() < limits_.window_frames) in.early.try_emplace(h.seq, h.flags, Bytes(rest));
     return true;
   }
   in.received = h.seq;
   in.delivering = true;
-  bool good = take_body(in, h.flags, rest, deliver, skim);
-  while (good && !in.early.empty() && in.early.begin()->first <= in.received + 1) {
+  const bool good =
+      take_body(in, h.flags, rest, deliver, skim) && (in.early.empty() || take_early(in, deliver, skim));
+  in.delivering = false;
+  in.gap = !in.early.empty() && !is_paused_;
+  return good;
+}
+
+bool LinkSession::take_early(In& in, const Deliver& deliver, const Skim& skim) {
+  while (!is_paused_ && !in.early.empty() && in.early.begin()->first <= in.received + 1) {
     const auto early = in.early.extract(in.early.begin());
     if (early.key() <= in.received) continue;
     in.received = early.key();
-    good = take_body(in, early.mapped().first, early.mapped().second, deliver, skim);
+    if (!take_body(in, early.mapped().first, early.mapped().second, deliver, skim)) return false;
   }
-  in.delivering = false;
-  in.gap = !in.early.empty();
-  return good;
+  return true;
+}
+
+bool LinkSession::resume(Time now, const Deliver& deliver, const Skim& skim) {
+  is_paused_ = false;
+  for (auto& in : in_) {
+    const auto before = in.received;
+    if (!take_early(in, deliver, skim)) return false;
+    in.gap = !in.early.empty() && !is_paused_;
+    if (in.received == before && !in.gap) continue;
+    ++unacked_in_;
+    ack_due_ = now;
+  }
+  return true;
 }
 
 bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver,
                             const Skim& skim) {
   const bool one_piece = (flags & kFlagLastFragment) != 0 && in.partial.empty();
-  if ((flags & kFlagFragment) != 0 && in.partial.empty() && &in == &in_[static_cast<int>(Lane::data)])
-    keep_freed_buffers(part_size(body));
   if ((flags & kFlagFragment) != 0 && !one_piece) {
     const auto most = limits_.max_message + kPartHeaderSize;
     if (in.partial.size() + body.size() > most) return false;
@@ -369,6 +408,9 @@ bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, c
     auto part = take_part(body);
     if (!part) return false;
     deliver(*part);
+    if (!is_paused_ || body.empty()) continue;
+    in.early.insert_or_assign(in.received--, std::pair(flags, Bytes(body)));  // the rest counts as the frame
+    break;
   }
   return true;
 }

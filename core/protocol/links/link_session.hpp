@@ -19,6 +19,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "core/base/containers.hpp"
 #include "core/protocol/links/lane_queue.hpp"
@@ -127,6 +128,26 @@ class LinkSession {
   std::uint64_t feed(std::uint16_t kind, const FeedPart& part);
   /// The peer has all parts of the feed up to this position.
   std::uint64_t feed_acknowledged() const { return lanes_[static_cast<int>(Lane::data)].feed_acknowledged; }
+  std::uint64_t feed_position() const { return fed_; }
+  /// How many bytes of LaneQueue::kBacklogs it wants now: none while any wait, else as for the feed.
+  std::uint64_t backlog_room() const;
+
+  // -- for a node that waits until its data has arrived
+  /// When the peer last confirmed data, or the first unconfirmed frame was sent.
+  Time last_progress(Time now) const {
+    const auto& out = lanes_[static_cast<int>(Lane::data)];
+    return out.unacked.empty() ? now : out.progressed;
+  }
+  /// Marks all messages and publications that it has been given. It replaces an earlier mark.
+  void mark();
+  /// True if the peer has all that was marked. When that is sent, it asks the peer to confirm at once.
+  bool poll_mark(Time now);
+
+  // -- for a receiver that is behind
+  /// From `deliver`: the following parts wait, and are not confirmed, so the peer's window fills.
+  void pause() { is_paused_ = true; }
+  /// Delivers them, until it is paused again. The result is that of on_frame().
+  bool resume(Time now, const Deliver& deliver, const Skim& skim);
 
   /// There is room for it.
   bool takes(Lane lane, std::string_view body, Sending how = {}) const;
@@ -180,6 +201,7 @@ class LinkSession {
     std::uint64_t long_bytes = 0;         ///< of fragments
     std::uint64_t asked_upto = 0;         ///< what was sent before the open question
     Time waits_since{};                   ///< the last confirmation; or the first frame after all were
+    Time progressed{};                    ///< the same, but the answer to a question does not count
     std::uint64_t lost_upto = 0;          ///< what of `unacked` goes out again
     std::uint64_t under_way = 0;          ///< bytes of `unacked`
     std::uint64_t window = kFirstWindow;  ///< what they may be
@@ -212,6 +234,8 @@ class LinkSession {
   bool send_long(Lane lane, std::uint16_t kind, std::string_view head, Bytes& tail, Sending how);
   void emit_frame(Lane lane, Sent& sent, const Emit& emit);
   SessionHeader header_for(Lane lane, std::uint64_t seq, std::uint8_t flags) const;
+  std::uint64_t free_window() const;
+  bool take_early(In& in, const Deliver& deliver, const Skim& skim);
   bool take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver, const Skim& skim);
 
   std::uint64_t id_;
@@ -220,6 +244,8 @@ class LinkSession {
   In in_[kLanes];
   Bytes scratch_{};
   std::uint64_t fed_ = 0;
+  std::optional<std::uint64_t> marked_upto_{};  ///< the last frame, once all that was marked is sent
+  bool is_paused_ = false;
   Time ask_due_ = kNever;
   Duration ask_wait_{};
   std::uint64_t question_ = 0;   ///< the last one

@@ -253,7 +253,8 @@ void Links::learn(PeerFacts& facts, const Hello& h) const {
                            : ctx_.began + std::clamp(Duration(later_by), -longest, longest);
   const auto own_limit = handshake_.limits().max_message;
   facts = {std::min(facts.started, started),
-           h.longest_message != 0 ? std::min(h.longest_message, own_limit) : own_limit, h.reports_losses};
+           h.longest_message != 0 ? std::min(h.longest_message, own_limit) : own_limit, h.reports_losses,
+           h.paces_topics};
 }
 
 void Links::forget_strangers() {

@@ -53,6 +53,7 @@ struct PeerFacts {
   Time started = kNever;              ///< on this node's clock
   std::uint64_t longest_message = 0;  ///< that both nodes take
   bool reports_losses = false;
+  bool paces_topics = false;
 };
 
 class Links {
@@ -133,8 +134,8 @@ class Links {
   bool all_idle() const;
   /// By peer.
   void list(std::vector<LinkInfo>& out) const;
-  /// All messages to children have been confirmed.
-  bool data_idle() const;
+  /// The latest progress of the sessions that have unconfirmed data; none: all is confirmed.
+  std::optional<Time> last_data_progress() const;
   /// Peers that have something to confirm or to wait for, the most urgent first. As of the last flush().
   const CompactSet<std::pair<Time, NodeId>>& waiting() const { return due_; }
 

@@ -83,10 +83,12 @@ Time Links::next_deadline() const {
   return std::min(due, clients_.next_deadline());
 }
 
-bool Links::data_idle() const {
-  return std::all_of(peers_.begin(), peers_.end(), [](const auto& p) {
-    return !p.second.session || p.second.session->queued_bytes(Lane::data) == 0;
-  });
+std::optional<Time> Links::last_data_progress() const {
+  std::optional<Time> last;
+  for (const auto& [id, peer] : peers_)
+    if (peer.session && peer.session->queued_bytes(Lane::data) != 0)
+      last = std::max(last, std::optional(peer.session->last_progress(ctx_.now)));
+  return last;
 }
 
 bool Links::all_idle() const {

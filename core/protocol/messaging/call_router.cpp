@@ -76,29 +76,29 @@ bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
 }
 
 /// The workers of this node share a long body.
-void CallRouter::on(event::Broadcast&& b) {
+void CallRouter::broadcast_to(const event::Broadcast& b, const Broadcasts::Body& body, const Child& child) {
   constexpr std::size_t kWorthSharing = 256;
-  const bool shares = b.body.size() > kWorthSharing && !has_system_prefix(b.message);
-  const auto shared = std::make_shared<const TopicMessage>(TopicMessage{.body = std::move(b.body)});
-  for (const auto slot : registry_.tagged(b.tag)) {
-    auto* child = registry_.at(slot);
-    if (child->loses) continue;  // its copy would go to the winner, because messages are routed by id
-    CallRequest request{{b.message}, ctx_.self(), 0, child->spec->spec.id, kCastPatience};
-    request.caller = b.caller;
-    const auto until = ctx_.now + kCastPatience;
-    const bool is_for_all = (recipients_.prefers_local() || b.everyone) && child->entries().size() > 1;
-    if (const auto* local = shares && !is_for_all ? open_route(request.id, 0).local : nullptr) {
-      auto message = posted(std::move(request), until);
-      message.shared = shared;
-      ctx_.emit(effect::Post{local->serial, std::move(message), local->uid});
-      continue;
-    }
-    request.body = shared->body;
-    is_for_all ? tell_every_instance(*child, request, until) : route(std::move(request), until);
+  const bool shares = body->body.size() > kWorthSharing && !has_system_prefix(b.message);
+  CallRequest request{{b.message}, ctx_.self(), 0, child.spec->spec.id, kCastPatience};
+  request.caller = b.caller;
+  const auto until = ctx_.now + kCastPatience;
+  const bool is_for_all = (recipients_.prefers_local() || b.everyone) && child.entries().size() > 1;
+  if (const auto* local = shares && !is_for_all ? open_route(request.id, 0).local : nullptr) {
+    auto message = posted(std::move(request), until);
+    message.shared = body;
+    return ctx_.emit(effect::Post{local->serial, std::move(message), local->uid});
   }
+  request.body = body->body;
+  ctx_.shares.broadcasts.spend(request.body.size() >> 10);  // to copy a KiB takes about as long as a delivery
+  is_for_all ? tell_every_instance(child, request, until) : route(std::move(request), until);
 }
 
 void CallRouter::on(NodeId from, CallRequest&& request) {
+  if (request.flush && request.token == 0) {  // RouteDrains::announce()
+    drains_.inherit(request.id, {from, true});
+    if (const auto* child = registry_.winner(request.id)) close_direct_way(*child);
+    return;
+  }
   if (!request.origin) request.origin = from;
   if (request.caller && !identifies_callers(from)) request.caller = nullptr;
   auto until = ctx_.now + request.timeout;
@@ -294,7 +294,7 @@ bool CallRouter::work() {
     if (budget == 0) ready_.add(id);  // the slice was too small
     open_direct_way(id);
   }
-  return !ready_.empty();
+  return broadcasts_.work() || !ready_.empty();
 }
 
 void CallRouter::on_child_changed(const Child& child) {
@@ -401,7 +401,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
   // Only this node knows that a call waits for the store. It must say so before the client gives up.
   if (feed_.has_store() && calls_.may_be_durable(request.id))
     until -= std::clamp(request.timeout / 20, Duration::zero(), kWayBack);
-  if (request.flush && request.origin) drains_.inherit(request.id, request.origin);
+  if (request.flush && request.origin) drains_.inherit(request.id, {request.origin});
   request.origin = ctx_.self();
   request.hops = 0;
   if (request.token != 0) {
@@ -421,19 +421,6 @@ bool CallRouter::number_call(CallRequest& request) {
   if (!is_handled_once(request, request.number && request.number->idempotent)) return false;
   if (!request.number) request.number = calls_.new_number();
   calls_.repeat(request, calls_.is_durable_child(request.id));
-  return true;
-}
-
-bool CallRouter::on_client(std::uint64_t client, const AdminRequest& request) {
-  const bool everyone = request.verb == "broadcast-all";
-  if (!everyone && request.verb != "broadcast") return false;
-  auto args = decode<BroadcastArgs>(request.args);
-  const auto may = args ? links_.clients().authorize(client, MessageVerb::broadcast, args->tag, args->message)
-                        : args.error();
-  links_.clients().send(client, reply_to(request, may));
-  if (may)
-    on(event::Broadcast{std::move(args->tag), std::move(args->message), std::move(args->body), everyone,
-                        links_.clients().caller_of(client)});
   return true;
 }
 

@@ -19,6 +19,7 @@
 #include "core/protocol/entities/activations.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
+#include "core/protocol/messaging/broadcasts.hpp"
 #include "core/protocol/messaging/call_ends.hpp"
 #include "core/protocol/messaging/held_messages.hpp"
 #include "core/protocol/messaging/open_calls.hpp"
@@ -59,20 +60,18 @@ class CallRouter {
   const Sends& sends() const { return sends_; }
   OpenCalls& open_calls() { return calls_; }
   Queries& queries() { return queries_; }
+  Broadcasts& broadcasts() { return broadcasts_; }
   /// For the data path: none, unless the child runs and no earlier message waits for it. The caller must then
   /// send a message on this route, or pass it to this class.
   Route open_route(std::string_view id, std::uint32_t hops);
   /// False for a node of release 0.2, which passes on whatever a client claims about itself.
   bool identifies_callers(NodeId node) const;
   void on(event::SendMessage&& call);
-  void on(event::Broadcast&& broadcast);
   void on(event::WorkerAnswer&& answer) { ends_.end(answer.to, std::move(answer.answer)); }
   void on(NodeId from, CallRequest&& request);
   void on(NodeId from, CallReply&& reply);
   /// A call or cast of a client: this node answers for it, whichever node the child is on.
   void on_client(std::uint64_t client, CallRequest&& request);
-  /// The verb broadcast of clients. False: it is another verb.
-  bool on_client(std::uint64_t client, const AdminRequest& request);
   /// Tells a durable child or entity that its inbox has messages.
   void ring(const std::string& id) { route_doorbell({{std::string(kDoorbell)}, ctx_.self(), 0, id}); }
   void on_stored(const store::Send& send, const store::Send::Answer& answer);
@@ -96,6 +95,10 @@ class CallRouter {
   void on_child_changed(const Child& child);
   /// What waits for a child that goes to `to`: sent there at once, as far as the session takes it.
   void forward(const std::string& id, NodeId to);
+  /// A worker goes on at that node, which must not overtake the messages that wait here.
+  void announce_held(NodeId to) {
+    held_.each_unannounced(to, [&](const std::string& id) { drains_.announce(id, to); });
+  }
   void on_session_up(NodeId peer) { ends_.on_session_up(peer); }
   void on_session_end(NodeId peer);
   /// It leaves and runs nothing any more, whatever the tables say: it gets no messages from here on.
@@ -115,6 +118,7 @@ class CallRouter {
   static constexpr const char* kOnlyOnce = "an earlier attempt may have been handled";
 
   void cast_on(CallRequest&& request);
+  void broadcast_to(const event::Broadcast& broadcast, const Broadcasts::Body& body, const Child& child);
   void tell_every_instance(const Child& child, const CallRequest& request, Time until);
   bool route_to_instance(CallRequest& request, Time until);
   void route(CallRequest&& request, Time until);
@@ -153,6 +157,7 @@ class CallRouter {
   HeldMessages held_;
   Sends sends_{ctx_, ends_};
   Queries queries_;
+  Broadcasts broadcasts_{ctx_, registry_, links_.clients(), std::bind_front(&CallRouter::broadcast_to, this)};
   std::function<ReplayOutcome(const CallRequest&)> replay_{};
   std::function<void(CallRequest&&, Time)> confirm_{};
   std::set<std::string> closed_{};  ///< ids whose direct way is closed

@@ -1,6 +1,7 @@
 // HeldMessages: what waits for a child that does not run yet, in order and with its deadline.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -54,6 +55,16 @@ class HeldMessages {
     if (held_.empty()) earliest_ = kNever;
   }
 
+  /// Calls visit(id) for each child with waiting messages, once for each node while they wait.
+  template <class Visit>
+  void each_unannounced(NodeId to, Visit visit) {
+    for (auto& [id, waiting] : held_) {
+      if (std::ranges::contains(waiting.announced_to, to)) continue;
+      waiting.announced_to.push_back(to);
+      visit(id);
+    }
+  }
+
   /// What waits for a child that nobody will run ends.
   void look_again();
   void tick();
@@ -82,6 +93,7 @@ class HeldMessages {
     std::list<Held> returned{};  ///< from an activation that has ended on another node
     std::list<Held> passed{};
     std::list<Held> fresh{};
+    std::vector<NodeId> announced_to{};
 
     auto lines() { return std::array{&returned, &passed, &fresh}; }
     bool has_forwarded() const { return !left.empty() || !returned.empty() || !passed.empty(); }

@@ -30,46 +30,63 @@ bool RouteDrains::follow(const std::string& id, Trail& trail, NodeId to) {
   if (drains_.contains(id)) return false;
   const auto former = std::exchange(trail.node, to);
   const bool recent = ctx_.now - std::exchange(trail.when, ctx_.now) < kTrailCold;
-  if (recent && former != to && begins_drain(id, former, to)) return false;
+  if (recent && former != to && begins_drain(id, {former}, to)) return false;
   return inherited_.empty() || !begins_inherited_drain(id, to);
 }
 
-bool RouteDrains::begins_drain(const std::string& id, NodeId former, NodeId to) {
-  if (!former || former == to || former == ctx_.self() || mutated(Mutation::overtakes_moves)) return false;
+bool RouteDrains::knows_way(const Child& child) const {
+  return child.is_entity() || (child.slot < trails_.size() && trails_[child.slot].node) ||
+         (!inherited_.empty() && inherited_.contains(local_hash(child.spec->spec.id)));
+}
+
+/// A node passes on the messages of others before its own, so even the same route can overtake those.
+bool RouteDrains::begins_drain(const std::string& id, Former former, NodeId to) {
+  const bool is_same_route = former.node == to && !former.has_sent_them;
+  if (!former.node || is_same_route || former.node == ctx_.self() || mutated(Mutation::overtakes_moves))
+    return false;
   Drain drain{former, 0, {}, ctx_.now};
   return ask(id, drain) && drains_.emplace(id, drain).second;
 }
 
-void RouteDrains::inherit(const std::string& id, NodeId at) {
-  if (!links_.has_session(at)) return;
-  auto& nodes = inherited_.use(local_hash(id), ctx_.now);
-  if (std::ranges::find(nodes, at) == nodes.end()) nodes.push_back(at);
+void RouteDrains::inherit(const std::string& id, Former former) {
+  if (!links_.has_session(former.node)) return;
+  auto& all = inherited_.use(local_hash(id), ctx_.now);
+  if (!std::ranges::contains(all, former)) all.push_back(former);
+}
+
+/// ROLLS_WITH_0_5: such a node would pass the notice on to the child.
+void RouteDrains::announce(const std::string& id, NodeId to) {
+  if (!links_.has_session(to) || !links_.facts_of(to).paces_topics) return;
+  links_.send(to, Lane::data, CallRequest{{}, {}, 0, id, {}, 1, true}, Sending::in_flow(hash64(id)));
 }
 
 /// One route at a time; the next message asks for the others.
 bool RouteDrains::begins_inherited_drain(const std::string& id, NodeId to) {
   bool has_begun = false;
-  for (const auto node : inherited_.take(local_hash(id))) {
+  for (const auto former : inherited_.take(local_hash(id))) {
     if (has_begun)
-      inherit(id, node);
+      inherit(id, former);
     else
-      has_begun = begins_drain(id, node, to);
+      has_begun = begins_drain(id, former, to);
   }
   return has_begun;
 }
 
-/// False: there is no way over the former node.
+/// False: there is no way over the former node. With 0 hops, the question waits behind that node's own
+/// messages.
 bool RouteDrains::ask(const std::string& id, Drain& drain) {
   drain.token = CallToken(CallToken::Kind::drain, 0, questions_++, 0).value();
   drain.until = ctx_.now + kAnswerPatience;
-  const CallRequest question{{}, {}, drain.token, id, kAnswerPatience, 1, true};
-  return links_.send(drain.via, Lane::data, question, Sending::in_flow(hash64(id)));
+  const CallRequest question{{},  {}, drain.token, id, kAnswerPatience, drain.via.has_sent_them ? 0U : 1U,
+                             true};
+  return links_.send(drain.via.node, Lane::data, question, Sending::in_flow(hash64(id)));
 }
 
-/// The question may be lost with a node that had it; whichever is answered came behind all messages.
+/// The question may be lost with a node that had it; whichever is answered came behind all messages. Two
+/// nodes that have swapped workers can wait for each other's own messages, so that question is not repeated.
 void RouteDrains::ask_again(All::iterator drain) {
   auto& [id, s] = *drain;
-  if (ctx_.now - s.since >= kTrailCold || !ask(id, s)) end(drain);
+  if (s.via.has_sent_them || ctx_.now - s.since >= kTrailCold || !ask(id, s)) end(drain);
 }
 
 void RouteDrains::end(All::iterator drain) {
@@ -88,7 +105,7 @@ void RouteDrains::on_session_end(NodeId peer) {
   for (auto it = drains_.begin(); it != drains_.end();) {
     const auto drain = it++;
     drain->second.until = std::min(drain->second.until, ctx_.now + kAllHaveNoticed);
-    if (drain->second.via == peer) end(drain);
+    if (drain->second.via.node == peer) end(drain);
   }
 }
 

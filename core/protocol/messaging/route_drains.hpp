@@ -25,13 +25,20 @@ class RouteDrains {
   bool keeps_order(const Child& child, NodeId to);
   /// The same for an entity, which outlives its activations.
   bool keeps_order(const std::string& entity, NodeId to);
-  /// A client has changed to this node, and its earlier messages may still be in the child's mailbox at `at`.
-  void inherit(const std::string& id, NodeId at);
+  /// A node that may still have earlier messages of a sender that has come here.
+  struct Former {
+    NodeId node{};
+    /// They may wait among that node's own messages, because they are a worker's. Those of a client can only
+    /// be in the child's mailbox.
+    bool has_sent_them = false;
+    bool operator==(const Former&) const = default;
+  };
+  void inherit(const std::string& id, Former former);
+  /// Makes that node inherit the route over this one.
+  void announce(const std::string& id, NodeId to);
   bool contains(const std::string& id) const { return drains_.contains(id); }
-  /// This node has sent it something.
-  bool knows_way(const Child& child) const {
-    return child.is_entity() || (child.slot < trails_.size() && trails_[child.slot].node);
-  }
+  /// This node has sent it something, or has inherited a route to it.
+  bool knows_way(const Child& child) const;
 
   void on_answer(CallToken token);
   void on_session_end(NodeId peer);
@@ -47,7 +54,7 @@ class RouteDrains {
     Time when{};
   };
   struct Drain {
-    NodeId via{};
+    Former via{};
     Token token = 0;
     Time until{};  ///< then it is asked again
     Time since{};
@@ -55,7 +62,7 @@ class RouteDrains {
   using All = std::map<std::string, Drain>;
 
   bool follow(const std::string& id, Trail& trail, NodeId to);
-  bool begins_drain(const std::string& id, NodeId former, NodeId to);
+  bool begins_drain(const std::string& id, Former former, NodeId to);
   bool begins_inherited_drain(const std::string& id, NodeId to);
   bool ask(const std::string& id, Drain& drain);
   void ask_again(All::iterator drain);
@@ -68,7 +75,7 @@ class RouteDrains {
   RecentMap<std::uint64_t, Trail> entity_trails_{kTrailCold};  ///< by the hash of the id
   All drains_{};                                               ///< by id
   std::uint32_t questions_ = 0;
-  RecentMap<std::uint64_t, std::vector<NodeId>> inherited_{kTrailCold};  ///< by the hash of the id
+  RecentMap<std::uint64_t, std::vector<Former>> inherited_{kTrailCold};  ///< by the hash of the id
 };
 
 }  // namespace processhub::protocol

@@ -56,6 +56,7 @@ void ClientFeeds::on_gone(std::uint64_t client) {
   feeds_.erase(client);
   catch_ups_.erase(client);
   older_than_node_.erase(client);
+  owed_.erase(client);
 }
 
 // -- into the outbox. A client that catches up finds the reliable publications and gaps in the history.
@@ -163,6 +164,64 @@ void ClientFeeds::fill_session(std::uint64_t client, Feed& feed) {
     feed.outbox.mark_sent(0);
   }
   feed.outbox.acknowledge(0);
+}
+
+// -- a node that leaves
+
+bool ClientFeeds::is_reading_backlog(std::uint64_t client) const {
+  constexpr std::uint64_t kUsualInFlight = 256 << 10;
+  const auto& session = links_.session(client);
+  return (waiting_bytes(client) != 0 || session.queued_bytes(Lane::data) > kUsualInFlight) &&
+         ctx_.now < session.last_progress(ctx_.now) + kSilentReceiver;
+}
+
+bool ClientFeeds::owe_all_so_far() {
+  owed_until_ = ctx_.now;
+  for (const auto& [kind, key] : tree_.subscribers())
+    if (kind == SubscriberKind::client) owed_[key].reset();
+  return !owed_.empty();
+}
+
+/// Other nodes may go on publishing, so a session need never become idle.
+std::optional<Time> ClientFeeds::last_progress() {
+  std::optional<Time> last;
+  for (auto& [client, position] : owed_) {
+    const auto& session = links_.session(client);
+    const auto feed = feeds_.find(client);
+    const auto* outbox =
+        feed != feeds_.end() && feed->second.outbox.has_unsent() ? &feed->second.outbox : nullptr;
+    const bool has_only_gaps = outbox != nullptr && outbox->oldest() == kNever;
+    const bool waits = catch_ups_.contains(client) || has_only_gaps ||
+                       (outbox != nullptr && outbox->oldest() <= owed_until_);
+    if (!position && !waits) position = session.feed_position();
+    if (!position || session.feed_acknowledged() < *position)
+      last = std::max(last, std::optional(session.last_progress(ctx_.now)));
+  }
+  return last;
+}
+
+std::uint64_t ClientFeeds::drop_unsent() {
+  std::uint64_t all = 0;
+  for (auto& [client, feed] : feeds_) {
+    std::uint64_t dropped = 0;
+    feed.outbox.make_room(0, [&](const TopicMessage&) { ++dropped; });
+    if (dropped == 0) continue;
+    meter_.count(LossPlace::client, dropped, links_.name_of(client));
+    owed_[client].reset();
+    all += dropped;
+  }
+  return all;
+}
+
+std::uint64_t ClientFeeds::take_unconfirmed() {
+  std::uint64_t count = 0;
+  for (const auto& [client, position] : owed_) {
+    auto& session = *links_.session_of(client);
+    if (position && session.feed_acknowledged() >= *position) continue;
+    session.drain(Lane::data,
+                  [&](const Part& part) { count += part.kind == message_kind<TopicNews>() ? 1 : 0; });
+  }
+  return count;
 }
 
 }  // namespace processhub::protocol

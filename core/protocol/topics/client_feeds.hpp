@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "core/protocol/topics/catch_up.hpp"
@@ -33,6 +34,20 @@ class ClientFeeds {
   /// In the outbox of one client, or of all.
   std::uint64_t waiting_bytes(std::uint64_t client) const;
   std::uint64_t waiting_bytes() const;
+
+  // -- for a node that leaves
+  bool subscribes(std::uint64_t client) const { return tree_.knows({SubscriberKind::client, client}); }
+  /// It makes progress on a backlog that the history of its next node may lack.
+  bool is_reading_backlog(std::uint64_t client) const;
+  /// Notes that the clients are owed all publications so far. False: none subscribes.
+  bool owe_all_so_far();
+  /// The latest progress of the clients that have yet to confirm what they are owed; none: all have.
+  std::optional<Time> last_progress();
+  /// Turns the unsent publications into exact gaps. Returns how many, of all clients together.
+  std::uint64_t drop_unsent();
+  /// The publications in the sessions, which must end afterwards.
+  std::uint64_t take_unconfirmed();
+
   void tick();
   Time next_deadline() const { return catch_ups_.empty() ? kNever : Time::zero(); }
 
@@ -61,6 +76,9 @@ class ClientFeeds {
   std::map<std::uint64_t, CatchUp> catch_ups_{};
   std::set<std::uint64_t> older_than_node_{};  ///< they had subscribed elsewhere before this node started
   NewsEncoder encoder_{};
+  Time owed_until_{};
+  /// The position in the session behind what a client is owed; none: some of that is not in the session yet.
+  std::map<std::uint64_t, std::optional<std::uint64_t>> owed_{};
 };
 
 }  // namespace processhub::protocol

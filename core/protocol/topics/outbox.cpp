@@ -99,6 +99,18 @@ bool Outbox::acknowledge(std::uint64_t position) {
   return in_flight_ != before;
 }
 
+Time Outbox::oldest() const {
+  Time oldest = kNever;
+  for (const auto* queue : {&sent_, &reliable_, &lossy_})
+    if (const auto first = std::ranges::find_if(*queue, &Entry::is_publication); first != queue->end())
+      oldest = std::min(oldest, first->item->came);
+  return oldest;
+}
+
+std::size_t Outbox::count_unconfirmed() const {
+  return static_cast<std::size_t>(std::ranges::count_if(sent_, &Entry::is_publication));
+}
+
 std::uint64_t Outbox::first_order(bool reliable, std::uint64_t otherwise) const {
   const auto first_of = [reliable](const Queue& queue) -> std::optional<std::uint64_t> {
     for (const auto& [item, gap, position] : queue) {

@@ -22,6 +22,8 @@ class Outbox {
     Item item{};
     std::unique_ptr<TopicGap> gap{};
     std::uint64_t position = 0;  ///< its place in this outbox; once it is sent, in the session
+
+    bool is_publication() const { return item != nullptr; }
   };
 
   /// `longest_message`: that the receiver takes. A gap must fit into one.
@@ -59,6 +61,10 @@ class Outbox {
 
   bool empty() const { return sent_.empty() && !has_unsent(); }
   std::uint64_t bytes() const { return bytes_; }
+  /// When the oldest publication came that is not acknowledged; kNever: there is none.
+  Time oldest() const;
+  /// The publications that were sent, and are not acknowledged.
+  std::size_t count_unconfirmed() const;
   /// Of an outbox with one publisher: the first order of this kind that is not acknowledged.
   std::uint64_t first_order(bool reliable, std::uint64_t otherwise) const;
 

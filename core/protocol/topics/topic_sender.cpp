@@ -77,7 +77,7 @@ void TopicSender::on_session_up(NodeId peer) {
   busy_.try_emplace(peer, &feed);
   feed.outbox.rewind();
   feed.has_begun = feed.is_down = false;
-  feed.last_progress = ctx_.now;
+  feed.last_progress = feed.held_until = ctx_.now;
   if (is_new && !mutated(Mutation::joiner_owes_nothing)) add_backlog(peer);
 }
 
@@ -98,6 +98,14 @@ void TopicSender::on(NodeId from, const TopicAsk& ask) {
   if (ask.from >= feed.outbox.first_order(true, reliable_ + 1)) return;
   wake(from, feed);
   feed.has_begun = false;
+}
+
+/// A peer that holds publications back is working on earlier ones, so it counts as responsive.
+void TopicSender::on(NodeId from, const TopicHold& hold) {
+  const auto known = feeds_.find(from);
+  if (known == feeds_.end() || !known->second) return;
+  known->second->held_until = ctx_.now + std::min(hold.time, kUnresponsive);
+  known->second->last_progress = ctx_.now;
 }
 
 void TopicSender::on_left(NodeId peer) {
@@ -129,7 +137,8 @@ void TopicSender::flush_busy() {
       feed.outbox.expire_lossy(ctx_.now - kLossyKept, [&](const TopicMessage&) { note_drop(peer, feed); });
     if (session != nullptr) {
       if (feed.outbox.acknowledge(session->feed_acknowledged())) feed.last_progress = ctx_.now;
-      if ((!feed.has_begun || feed.outbox.has_unsent()) && session->wants_feed())
+      if ((!feed.has_begun || feed.outbox.has_unsent()) && ctx_.now >= feed.held_until &&
+          session->wants_feed())
         outlets_.push_back(open_outlet(peer, feed));
     }
     const bool is_done = feed.has_begun && feed.outbox.empty();
@@ -194,15 +203,35 @@ std::uint64_t TopicSender::waiting_bytes() const {
   return most;
 }
 
-bool TopicSender::is_sending() const {
-  return std::ranges::any_of(busy_,
-                             [this](const auto& busy) { return is_responsive(busy.first, *busy.second); });
+Time TopicSender::oldest_unconfirmed() const {
+  Time oldest = kNever;
+  for (const auto& [peer, feed] : busy_)
+    if (!feed->is_down && ctx_.now < feed->last_progress + kSilentReceiver)
+      oldest = std::min(oldest, feed->outbox.oldest());
+  return oldest;
 }
 
-bool TopicSender::has_unsent() const {
-  return std::ranges::any_of(busy_, [this](const auto& busy) {
-    return busy.second->outbox.has_unsent() && links_.has_session(busy.first);
-  });
+std::optional<Time> TopicSender::last_progress() const {
+  std::optional<Time> last;
+  for (const auto& [peer, feed] : busy_)
+    if (!feed->is_down && !feed->outbox.empty()) last = std::max(last, std::optional(feed->last_progress));
+  return last;
+}
+
+/// The gaps are small, so a hold does not apply to them.
+std::uint64_t TopicSender::drop_unsent() {
+  std::uint64_t dropped = 0;
+  for (const auto& [peer, feed] : busy_) {
+    feed->outbox.make_room(0, [&](const TopicMessage&) { ++dropped; });
+    feed->held_until = {};
+  }
+  return dropped;
+}
+
+std::uint64_t TopicSender::count_unconfirmed() const {
+  std::uint64_t count = 0;
+  for (const auto& [peer, feed] : busy_) count += feed->outbox.count_unconfirmed();
+  return count;
 }
 
 bool TopicSender::owes_strangers() const {

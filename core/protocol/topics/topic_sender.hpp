@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,20 +33,26 @@ class TopicSender {
   /// Of the fullest outbox, because the outboxes share their publications.
   std::uint64_t waiting_bytes() const;
 
+  /// When the oldest publication came that a responsive peer has not confirmed; kNever: there is none.
+  Time oldest_unconfirmed() const;
+
   void on(NodeId from, const TopicAsk& ask);
+  void on(NodeId from, const TopicHold& hold);
   void on_session_up(NodeId peer);
   void on_left(NodeId peer);
   /// Frees the outboxes of nodes that cannot return.
   void purge();
 
   // -- for a node that leaves
+  bool has_peers() const { return !feeds_.empty(); }
   void close_gate() { gate_.set(PublishGate::State::closed); }
   /// Tells the peer how many publications there are, so that it can report those that do not come.
   void tell_mark(NodeId peer);
-  /// A responsive peer has yet to acknowledge publications.
-  bool is_sending() const;
-  /// For a peer with a session.
-  bool has_unsent() const;
+  /// The latest progress of the peers that have yet to confirm publications; none: all are confirmed.
+  std::optional<Time> last_progress() const;
+  /// Turns the unsent publications into exact gaps. Returns how many, of all peers together.
+  std::uint64_t drop_unsent();
+  std::uint64_t count_unconfirmed() const;
   /// A node that this one has not met yet would be owed publications.
   bool owes_strangers() const;
 
@@ -56,6 +63,7 @@ class TopicSender {
     bool is_down = false;
     bool has_dropped = false;  ///< since the outbox was empty
     Time last_progress{};
+    Time held_until{};
   };
 
   /// A feed whose session has room.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/freed_buffers.hpp"
+#include "core/base/mutation.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -12,6 +12,7 @@ Topics::Topics(Context& context, Links& links, Membership& membership, Superviso
                CallRouter& calls)
     : ctx_(context),
       links_(links),
+      membership_(membership),
       receiver_(context, links, meter_, std::bind_front(&Topics::deliver, this),
                 std::bind_front(&Topics::lose, this)),
       sender_(context, links, membership, history_.own()),
@@ -27,17 +28,12 @@ void Topics::on(event::PublishTopic&& e) {
     ctx_.log(LogPart::clients, LogLevel::warn, done.error().message);
 }
 
-Result<void> Topics::publish(event::PublishTopic&& e, const CallerPtr& caller) {
+Result<void> Topics::publish(event::PublishTopic&& e, std::uint64_t client) {
   if (auto good = check_publication(e.topic, e.message, e.body); !good) return good;
-  if (e.copies) copies_.send(*e.copies, caller);
-  keep_freed_buffers(e.body.size());
+  if (const auto copies = std::move(e.copies))
+    copies_.send(*copies, client != 0 ? links_.clients().caller_of(client) : nullptr);
   ++ctx_.meters.publications;
-  auto news = sender_.number(std::move(e));
-  receiver_.on_own(news);
-  if (!news.reliable) history_.note_lossy(ctx_.self(), news);
-  const auto publication = NumberedTopic::of(std::move(news), ctx_.self(), ctx_.now);
-  fan_out(tree_.match_delivery(publication->topic), publication);
-  sender_.send(publication);
+  take({ctx_.self(), client}, std::move(e));
   return {};
 }
 
@@ -83,41 +79,84 @@ Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& reque
   }
   return publish({std::move(args->topic), std::move(args->message), std::move(args->body), args->reliable,
                   std::move(*copies)},
-                 links_.clients().caller_of(client));
+                 client);
+}
+
+// -- pacing
+
+void Topics::queue(const Source& source, PendingPublications::Content content) {
+  const auto excess = pending_.push(source, std::move(content));
+  for (std::size_t freed = 0; freed < excess;) freed += pass_on_oldest();
+}
+
+std::size_t Topics::pass_on_oldest() {
+  auto entry = pending_.pop();
+  std::visit([&](auto& content) { pass_on(entry.source.node, entry.came, content); }, entry.content);
+  return entry.bytes;
+}
+
+bool Topics::work() {
+  auto& share = ctx_.shares.publications;
+  workers_.continue_offers(share);
+  while (!pending_.empty() && !share.is_spent()) pass_on_oldest();
+  pending_.release_sources();
+  return is_passing_on();
+}
+
+void Topics::stop_pacing() {
+  has_ended_ = true;
+  while (!pending_.empty()) pass_on_oldest();
 }
 
 // -- fan-out
+
+void Topics::pass_on(NodeId from, Time came, event::PublishTopic& e) {
+  auto news = sender_.number(std::move(e));
+  receiver_.on_own(news);
+  if (!news.reliable) history_.note_lossy(from, news);
+  const auto publication = NumberedTopic::of(std::move(news), from, came);
+  fan_out(tree_.match_delivery(publication->topic), publication);
+  sender_.send(publication);
+}
 
 void Topics::deliver(NodeId publisher, TopicNews&& news) {
   if (!news.reliable) history_.note_lossy(publisher, news);
   const auto subscribers = tree_.match_delivery(news.topic);
   receiver_.check_number(publisher, news, !subscribers.empty());
-  if (subscribers.empty() && !news.reliable) return;
+  if (subscribers.empty() && !news.reliable) return ctx_.shares.publications.spend(1);
   const auto publication = NumberedTopic::of(std::move(news), publisher, ctx_.now);
   publication->missed = repeats_.take_repeat(*publication);
   fan_out(subscribers, publication);
 }
 
+/// Only workers can be too many for one turn. To copy a KiB for a client takes about as long as a delivery.
 void Topics::fan_out(const Subscribers& subscribers, const std::shared_ptr<NumberedTopic>& publication) {
+  workers_.finish_offers();
   history_.add(publication);
   const TopicLog::Item item = publication;
+  auto& share = ctx_.shares.publications;
+  if (subscribers.empty()) share.spend(1);
   for (const auto& [kind, key] : subscribers) {
     switch (kind) {
       case SubscriberKind::program:
         ctx_.emit(effect::TopicDelivery{key, item});
         break;
       case SubscriberKind::worker:
-        workers_.offer(key, item);
+        if (has_ended_) break;
+        share.is_spent() ? workers_.offer_later(key, item) : workers_.offer(key, item);
         break;
       case SubscriberKind::client:
         clients_.offer(key, item);
+        share.spend(item->body.size() >> 10);
     }
+    if (!mutated(Mutation::fans_out_at_once)) share.spend(1);
   }
 }
 
 /// Each subscriber gets the counts that concern it. A gap without counts goes to all, because it matters to
 /// those whose position is within it.
 void Topics::lose(const TopicGap& gap) {
+  workers_.finish_offers();
   std::map<Subscriber, std::vector<TopicGap::Count>> counts;
   if (gap.counts.empty())
     for (const auto& subscriber : tree_.subscribers()) counts.try_emplace(subscriber);
@@ -132,8 +171,10 @@ void Topics::lose(const TopicGap& gap) {
     if (!subscribers.empty())
       repeats_.add_repeat({count.topic, gap.publisher, count.count, gap.reliable, true});
   }
-  for (auto& [subscriber, own] : counts)
+  for (auto& [subscriber, own] : counts) {
+    ctx_.shares.publications.spend(1 + own.size());
     report(subscriber, {gap.publisher, gap.reliable, gap.after, gap.upto, std::move(own)});
+  }
 }
 
 void Topics::report(const Subscriber& to, TopicGap gap) {
@@ -152,7 +193,7 @@ void Topics::report(const Subscriber& to, TopicGap gap) {
 
 void Topics::on_left(NodeId peer) {
   sender_.on_left(peer);
-  receiver_.on_left(peer);
+  take({peer}, PendingPublications::Left());
 }
 
 void Topics::purge() {

@@ -54,6 +54,8 @@ class WorkerCursor {
   void put_back(std::vector<PostedMessage> leftovers);
   /// A message that has met no worker. It is older than all that hold() has got.
   void add_returned(PostedMessage message);
+  /// With reports.
+  std::size_t size() const { return returned_.size() + waiting_.size(); }
   std::size_t count_publications() const;
   /// How many lossy publications of this node it holds behind had().
   std::uint64_t count_new_lossy(NodeId publisher) const;
@@ -68,16 +70,14 @@ class WorkerCursor {
   std::uint64_t bytes() const { return bytes_; }
   /// A copy, because the worker may go on here after all.
   MovingCursor place() const;
-  /// It keeps the publications that it holds behind that place.
+  /// It keeps the publications that it holds behind that cursor.
   void adopt(MovingCursor place);
 
  private:
   static std::uint64_t size_of(const PostedMessage& message) {
     return message.shared ? TopicLog::size_of(*message.shared) : 0;
   }
-  bool is_full() const {
-    return returned_.size() + waiting_.size() >= limits_.messages || bytes_ >= limits_.bytes;
-  }
+  bool is_full() const { return size() >= limits_.messages || bytes_ >= limits_.bytes; }
   void push(Item publication);
 
   Limits limits_;

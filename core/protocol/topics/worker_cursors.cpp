@@ -1,6 +1,7 @@
 #include "core/protocol/topics/worker_cursors.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "core/base/mutation.hpp"
@@ -230,6 +231,23 @@ void WorkerCursors::offer(std::uint64_t key, const TopicLog::Item& publication) 
   how == Offer::deliver ? deliver(subscription, publication) : hold(subscription, publication);
 }
 
+void WorkerCursors::continue_offers(TurnShare& share) {
+  if (!is_offering()) return;
+  for (; round_.next < round_.keys.size(); ++round_.next, share.spend(1)) {
+    if (share.is_spent()) return;
+    const auto key = round_.keys[round_.next];
+    if (subscriptions_.contains(key) && !round_.served.contains(key)) offer(key, round_.publication);
+  }
+  round_ = {};
+}
+
+/// Before a cursor takes this node's position, which is already behind that publication.
+void WorkerCursors::take_offer(const Subscription& subscription) {
+  const auto rest = std::span(round_.keys).subspan(round_.next);
+  if (std::ranges::binary_search(rest, subscription.key) && round_.served.insert(subscription.key).second)
+    offer(subscription.key, round_.publication);
+}
+
 /// A cursor that is behind finds the gap when it catches up.
 void WorkerCursors::offer(std::uint64_t key, const TopicGap& gap) {
   auto& subscription = *subscriptions_.at(key);
@@ -303,6 +321,7 @@ void WorkerCursors::post_reports(Subscription& subscription) {
 
 /// The mailbox belongs to the child. What has come since belongs to a subscription, so it waits for one.
 void WorkerCursors::resume(Subscription& subscription) {
+  ctx_.shares.cursors.spend(subscription.cursor.size());
   for (auto& message : subscription.cursor.take_returned())
     ctx_.emit(effect::Post{subscription.serial, std::move(message), subscription.uid});
   if (!has_subscribed(subscription) && subscription.expires != kNever) return;
@@ -329,15 +348,20 @@ void WorkerCursors::advance(Subscription& subscription) {
 
 void WorkerCursors::tick() {
   send_departed();
-  while (!due_.empty() && due_.begin()->first <= ctx_.now) {
+  auto& share = ctx_.shares.cursors;
+  for (; !to_catch_up_.empty() && !share.is_spent(); to_catch_up_.pop_front()) {
+    const auto found = subscriptions_.find(to_catch_up_.front());
+    if (found != subscriptions_.end() && found->second->state.cursor == CursorState::behind)
+      catch_up(*found->second);
+  }
+  for (; !due_.empty() && due_.begin()->first <= ctx_.now && !share.is_spent(); share.spend(1)) {
     const auto subscription = subscriptions_.find(due_.extract(due_.begin()).value().second);
     if (subscription != subscriptions_.end()) advance(*subscription->second);
   }
-  transfers_.tick();
 }
 
 Time WorkerCursors::next_deadline() const {
-  if (has_cursors_to_send()) return Time::zero();
+  if (has_cursors_to_send() || !to_catch_up_.empty()) return Time::zero();
   return std::min(due_.empty() ? kNever : due_.begin()->first, transfers_.next_deadline());
 }
 

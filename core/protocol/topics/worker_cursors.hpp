@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -34,6 +35,17 @@ class WorkerCursors {
   // -- `key` is that of a worker in the tree
   void offer(std::uint64_t key, const TopicLog::Item& publication);
   void offer(std::uint64_t key, const TopicGap& gap);
+  /// For the workers of one publication that do not fit into the turn, in the order of their keys.
+  void offer_later(std::uint64_t key, const TopicLog::Item& publication) {
+    if (!is_offering()) round_.publication = publication;
+    round_.keys.push_back(key);
+  }
+  bool is_offering() const { return round_.publication != nullptr; }
+  void continue_offers(TurnShare& share);
+  /// Before the next publication or gap.
+  void finish_offers() {
+    if (TurnShare all(SIZE_MAX); is_offering()) continue_offers(all);
+  }
   void add_to_report(std::uint64_t key, PatternReport& report) const;
 
   /// To which the child's present worker has subscribed.
@@ -63,12 +75,15 @@ class WorkerCursors {
   void on_preparing(const Uid& uid, NodeId from);
   void on(NodeId from, TopicPlace&& message);
   bool has_cursors_to_send() const { return !leaving_.empty() || !have_left_.empty(); }
-  /// Their parts wait for the link, or the children have moved on before their cursors came here.
-  bool has_unsent_cursors() const;
+  /// For a node that leaves: the latest progress of the cursors that it has to send; none: all are sent.
+  std::optional<Time> last_progress() const;
+  /// Sends the cursors without their unsent publications, which their workers get reported. Returns how many.
+  std::uint64_t drop_unsent() { return transfers_.drop_unsent(); }
 
   /// The node ends, so the operator sees what its cursors still hold.
   void on_end();
   void purge();
+  void flush() { transfers_.flush(); }
   void tick();
   Time next_deadline() const;
 
@@ -93,6 +108,14 @@ class WorkerCursors {
     Subscriber subscriber() const { return {SubscriberKind::worker, key}; }
   };
 
+  /// A publication that is in the history, but that some workers have not been offered yet.
+  struct Round {
+    TopicLog::Item publication{};
+    std::vector<std::uint64_t> keys{};
+    std::size_t next = 0;
+    std::set<std::uint64_t> served{};  ///< out of turn
+  };
+
   Subscription* find(const Uid& uid);
   /// Null also if the subscription belongs to another worker of that child.
   Subscription* find_serial(std::uint64_t serial);
@@ -115,6 +138,7 @@ class WorkerCursors {
   void end_inherited(Subscription& subscription, bool may_subscribe_later);
   void wake(const Subscription& subscription, Time at) { due_.emplace(at, subscription.key); }
 
+  void take_offer(const Subscription& subscription);
   void hold(Subscription& subscription, const TopicLog::Item& publication);
   bool is_subscribed(const Subscription& subscription, std::string_view topic) const;
   void deliver(Subscription& subscription, const TopicLog::Item& publication);
@@ -153,6 +177,8 @@ class WorkerCursors {
   std::map<Uid, std::uint64_t> keys_{};
   std::uint64_t last_key_ = 0;
   std::set<std::pair<Time, std::uint64_t>> due_{};  ///< for advance(), which does no harm if nothing is due
+  Round round_{};
+  Fifo<std::uint64_t> to_catch_up_{};  ///< adopted when the share of the turn was spent
   // A cursor is sent in the turn after the next, because messages may still come back until then.
   std::vector<Uid> leaving_{};
   std::vector<Uid> have_left_{};

@@ -2,9 +2,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/topics/worker_cursors.hpp"
 
 namespace processhub::protocol {
+
+namespace {
+constexpr Duration kAnnouncedPatience = std::chrono::seconds(10);
+}  // namespace
 
 // -- at the old node
 
@@ -72,6 +77,7 @@ void WorkerCursors::send_departed() {
 }
 
 void WorkerCursors::send_cursor(Subscription& subscription) {
+  if (!mutated(Mutation::moves_without_last_offer)) take_offer(subscription);
   const auto& patterns = tree_.patterns_of(subscription.subscriber());
   if (subscription.state.cursor == CursorState::behind && !patterns.empty()) catch_up(subscription);
   if (!subscription.state.lags()) receiver_.raise(subscription.cursor.had());
@@ -84,11 +90,16 @@ void WorkerCursors::send_cursor(Subscription& subscription) {
   transfers_.send(std::move(place), subscription.to);
 }
 
-bool WorkerCursors::has_unsent_cursors() const {
-  return transfers_.is_sending() || std::ranges::any_of(not_live_, [this](std::uint64_t key) {
-           const auto& subscription = *subscriptions_.at(key);
-           return subscription.state.is_awaited() && subscription.to && subscription.to != ctx_.self();
-         });
+/// A child may have moved on before its cursor has come here.
+std::optional<Time> WorkerCursors::last_progress() const {
+  if (has_cursors_to_send()) return ctx_.now;
+  auto last = transfers_.last_progress();
+  for (const auto key : not_live_) {
+    const auto& subscription = *subscriptions_.at(key);
+    if (subscription.state.is_awaited() && subscription.to && subscription.to != ctx_.self())
+      last = std::max(last, std::optional(transfers_.last_part_before(subscription.uid)));
+  }
+  return last;
 }
 
 /// If the child runs again after all, it waits for a cursor in vain, and gets an inexact report.
@@ -125,9 +136,14 @@ void WorkerCursors::await_cursor(Subscription& subscription, Duration patience) 
   wake(subscription, subscription.awaited_until);
 }
 
-/// The cursor of a prepared worker is sent only when its move is certain.
+/// The cursor of a prepared worker is sent only when its move is certain. An announced one may
+/// wait behind the backlogs of other workers.
 void WorkerCursors::give_up_waiting(Subscription& subscription) {
   if (supervisor_.is_prepared(subscription.uid)) return await_cursor(subscription, kCursorPatience);
+  if (ctx_.now < transfers_.last_part_before(subscription.uid) + kAnnouncedPatience) {
+    await_cursor(subscription, kCursorPatience);
+    return depart(subscription);
+  }
   enter(subscription, CursorState::behind);
   lose(subscription, {.reliable = true});
   receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& at) {
@@ -137,7 +153,6 @@ void WorkerCursors::give_up_waiting(Subscription& subscription) {
 }
 
 void WorkerCursors::on(NodeId from, TopicPlace&& message) {
-  constexpr Duration kAnnouncedPatience = std::chrono::seconds(10);
   const auto uid = message.uid ? message.uid : message.owner;
   auto place = transfers_.take(from, std::move(message));
   if (!uid) return;
@@ -171,7 +186,8 @@ void WorkerCursors::adopt(Subscription& subscription, MovingCursor place) {
   const bool knows_patterns = !place.patterns.empty();
   complete_orders(subscription, place);
   subscription.cursor.adopt(std::move(place));
-  if (knows_patterns) catch_up(subscription);
+  if (knows_patterns)
+    ctx_.shares.cursors.is_spent() ? to_catch_up_.push_back(subscription.key) : catch_up(subscription);
   wake(subscription, ctx_.now);
   depart(subscription);
 }
@@ -199,6 +215,7 @@ void WorkerCursors::catch_up(Subscription& subscription) {
   const auto is_wanted = [&](const TopicMessage& publication) {
     return tree_.matches(subscription.subscriber(), publication.topic);
   };
+  take_offer(subscription);
   enter(subscription, CursorState::here);
   TopicOrders here;
   receiver_.raise(here);
@@ -212,6 +229,7 @@ void WorkerCursors::catch_up(Subscription& subscription) {
       for (const auto& item : reading.items)
         if (had = item->order; is_wanted(*item)) hold(subscription, item);
       lacking = reading.lacking;
+      ctx_.shares.cursors.spend(reading.items.size());
     } else if (here[key] > had) {
       lacking = here[key] - had - cursor.count_new_lossy(publisher);
     }

@@ -132,9 +132,11 @@ struct Hello {
   Time clock{};                       ///< of a node that greets a client; see AdminRequest::deadline
   bool reports_losses = false;  ///< this side knows TopicReplay::lost, and a node also TopicPlace::waiting
   Duration age{};               ///< of a node; 0: not said
+  /// ROLLS_WITH_0_5: a node that knows TopicHold, TopicPlace::runs, and a `flush` without a token.
+  bool paces_topics = false;
   PROCESSHUB_FIELDS(version_min, version_max, hub_id, role, self, target_name, target_incarnation, nonce,
                     echo_nonce, link_token, echo_token, options_digest, options, longest_message,
-                    options_rank, one_node, clock, reports_losses, age)
+                    options_rank, one_node, clock, reports_losses, age, paces_topics)
 };
 
 struct Refusal {
@@ -440,7 +442,7 @@ using Message =
           HandoverState, HandoverReady, HandoverCommit, HandoverAbort, LoadReport, LoadBoard, LoadAsk,
           TopicNews, TopicMark, TopicAsk, TopicReplay, Farewell, RollNews, SeatPrepare, SeatPromise,
           SeatAccept, SeatAccepted, Deaf, PublicationCopy, Declares, TopicPlace, OptionNews, RecordSaved,
-          RecordsMissed, CopyClaims, CopyVerdicts>;
+          RecordsMissed, CopyClaims, CopyVerdicts, TopicHold>;
 
 inline constexpr std::size_t kMessageKinds = Message::kSize;
 

@@ -44,6 +44,13 @@ struct TopicAsk {
   PROCESSHUB_FIELDS(from)
 };
 
+/// The sender has a backlog of the receiver's publications for its subscribers, and is working on it.
+struct TopicHold {
+  static constexpr std::string_view name = "topic_hold";
+  Duration time{};  ///< it wants no further ones for so long; zero ends an earlier hold
+  PROCESSHUB_FIELDS(time)
+};
+
 /// The publications of one node and kind that the receiver wanted and will never get, among the orders after
 /// `after` and up to `upto`. Both are 0 if the orders are unknown.
 struct TopicGap {
@@ -97,8 +104,15 @@ struct TopicHad {
   PROCESSHUB_FIELDS(publisher, order)
 };
 
+/// Consecutive entries in the table of publications that the parts from one node have brought.
+struct TopicRun {
+  std::uint64_t first = 0;
+  std::uint64_t count = 0;
+  PROCESSHUB_FIELDS(first, count)
+};
+
 /// The subscription of a child that moves to the receiver. Its publications come first, in parts without a
-/// `uid`. A part without any announces the place.
+/// `uid`. A part without any announces the cursor.
 struct TopicPlace {
   static constexpr std::string_view name = "topic_place";
   Uid uid{};
@@ -116,8 +130,12 @@ struct TopicPlace {
   std::vector<TopicGap> unreported{};
   std::vector<TopicGap> unrepeated{};
   std::vector<TopicGap> unclaimed{};  ///< of patterns that its last worker has not subscribed to again
+  /// A part with runs consists of those. Its `earlier` are appended to the table, which had `table_size`
+  /// entries.
+  std::vector<TopicRun> runs{};
+  std::uint64_t table_size = 0;
   PROCESSHUB_FIELDS(uid, had, age, earlier, owner, waiting, returned, had_lossy, patterns, unreported,
-                    unrepeated, unclaimed)
+                    unrepeated, unclaimed, runs, table_size)
 };
 
 // What clients say with the admin verbs subscribe, publish and broadcast, as a msgpack array or map.

@@ -48,6 +48,7 @@ void each_option(Options& faults, Visit visit) {
   visit("host_garbage", faults.worker.host.garbage);
   visit("host_start_failure", faults.worker.host.start_failure);
   visit("host_slow_start", faults.worker.host.slow_start);
+  visit("turn_share", faults.turn_share);
   visit("clock_drift", faults.clock_drift);
   visit("store_delay_max", faults.store.delay_max);
   visit("store_loss", faults.store.loss);

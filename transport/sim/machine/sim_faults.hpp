@@ -78,8 +78,9 @@ struct Faults {
       2'000'000};  ///< a cut connection is given up after this; until then its frames wait for the heal
   Duration reset_after_max{10'000'000};
   // -- inside a node
-  Duration turn_delay_max{50};  ///< from traffic to the loop's turn
-  double clock_drift = 0;       ///< clocks run faster or slower by up to this share
+  Duration turn_delay_max{50};   ///< from traffic to the loop's turn
+  std::uint64_t turn_share = 0;  ///< deliveries of one turn; 0: as in the product
+  double clock_drift = 0;        ///< clocks run faster or slower by up to this share
   WorkerFaults worker{};
   StoreFaults store{};
 

@@ -69,6 +69,7 @@ protocol::Identity SimNode::identity() {
   protocol::Identity identity{id_, config_.listen, config_.pub_listen, rng_.next()};
   if (store_) identity.store = store_->id();
   identity.pools = services_.pools;
+  if (services_.faults.turn_share != 0) identity.turn_share = services_.faults.turn_share;
   identity.notes = read_notes();
   identity.subscriptions = subscriptions_;
   if (store_) {

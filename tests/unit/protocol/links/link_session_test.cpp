@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -32,6 +33,43 @@ TEST_CASE("what is in no flow shares small frames, which the receiver takes in a
   for (const auto& frame : p.to_b) CHECK(frame.size() <= 8U << 10);
   p.settle();
   CHECK(p.got == numbers(500));
+}
+
+TEST_CASE("a paused session confirms no frame before all its parts are delivered, and delivers each once") {
+  SessionPair p;
+  const auto pause_after_each = [&](const Part& part) { p.got.emplace_back(part.body), p.b.pause(); };
+  const auto all = numbers(6);
+  p.b.pause();
+  for (std::size_t n = 0; n < all.size(); ++n) {
+    CHECK(p.a.send_raw(Lane::data, 3, all[n]));
+    if (n % 3 == 2) p.flush();
+  }
+  for (std::size_t n = 0; n < all.size(); ++n) {
+    p.settle();  // the sender repeats its frames meanwhile
+    CHECK(p.got.size() == n);
+    CHECK(p.b.received(Lane::data) == n / 3);
+    CHECK_FALSE(p.b.has_gap());
+    REQUIRE(p.b.resume(p.now, pause_after_each, {}));
+  }
+  p.settle();
+  CHECK(p.got == all);
+  CHECK(p.a.idle());
+}
+
+TEST_CASE("a mark is confirmed when all earlier messages of all flows have arrived, whatever follows them") {
+  NarrowLine line(10'000);
+  auto& p = line.ends;
+  const Bytes body(30'000, 'x');
+  for (int n = 0; n < 40; ++n) CHECK(p.a.send_raw(Lane::data, 3, body, Sending::in_flow(n < 30 ? 0 : n)));
+  CHECK(p.a.send_raw(Lane::data, 3, Bytes(200'000, 'x'), Sending::in_flow(1)));
+  p.a.mark();
+  for (int step = 0; step < 5'000 && !p.a.poll_mark(p.now); ++step) {
+    CHECK(p.a.send_raw(Lane::data, 3, Bytes(12'000, 'y'), Sending::in_flow(2)));
+    line.step();
+  }
+  CHECK(p.a.poll_mark(p.now));
+  CHECK(std::ranges::count_if(p.got, [](const std::string& one) { return one[0] == 'x'; }) == 41);
+  CHECK_FALSE(p.a.idle());
 }
 
 TEST_CASE("a lost frame is sent again, and only that one") {
