@@ -110,7 +110,7 @@ Hub::Impl::~Impl() {
   if (leaves_at_end_ && termination_reason().empty())
     if (const auto left = at_hub_priority([this] { return leave_and_stop(); }); !left)
       log_.warn(LogPart::hub, "stop: " + left.error().message);
-  if (gateway_) gateway_->close({});
+  if (gateway_) gateway_->close({}), gateway_->end_streams({});
   for (auto& node : nodes_) node->stop(StopWorkers::at_once);
   nodes_.empty() ? hooks_.stop() : hooks_.stop(node().config().shutdown_timeout);
   callbacks_.stop();
@@ -390,12 +390,17 @@ Result<void> Hub::Impl::leave_and_stop() {
   constexpr std::chrono::milliseconds kRequestsEnd{5'000};  // the default timeout of a call
   if (gateway_) gateway_->close(std::min(kRequestsEnd, last.config().drain_timeout));
   if (const auto why = termination_reason(); !why.empty()) {
+    if (gateway_) gateway_->end_streams({});
     last.stop(StopWorkers::at_once);  // its workers were stopped when it ended; this joins the loop
     return {ErrorCode::stopped, "the hub had ended: " + why};
   }
   const auto until = boot_now() + Duration(last.config().drain_timeout);
   auto left = leave(last);
   hooks_.drain(until);
+  constexpr Duration kForLastIds = std::chrono::milliseconds(500);
+  if (gateway_)
+    gateway_->end_streams(
+        std::chrono::ceil<std::chrono::milliseconds>(std::max(until - boot_now(), kForLastIds)));
   last.stop(StopWorkers::gracefully);
   stopped_.ring();
   return left;

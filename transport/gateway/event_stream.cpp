@@ -34,17 +34,24 @@ void EventStream::report_missed() {
   if (missed_ != 0 && write({})) needs_id = true;
 }
 
-bool EventStream::write(std::string_view events) {
-  const auto written = missed_ == 0 ? exchange_->write(events)
-                                    : exchange_->write("event: missed\ndata: " + std::to_string(missed_) +
-                                                       "\n\n" + std::string(events));
+bool EventStream::write(std::string_view events, bool exceeds_limit) {
+  const auto written =
+      missed_ == 0
+          ? exchange_->write(events, exceeds_limit)
+          : exchange_->write("event: missed\ndata: " + std::to_string(missed_) + "\n\n" + std::string(events),
+                             exceeds_limit);
   has_ended_ = written == Exchange::Written::reader_is_gone;
   if (written == Exchange::Written::yes) missed_ = 0;
   return written == Exchange::Written::yes;
 }
 
 void EventStream::write_id(std::string_view id) {
-  if (write("event: position\n" + event("{}", id))) needs_id = false;
+  if (write("event: position\n" + event("{}", id), is_last_id)) needs_id = false;
+}
+
+/// Each publication and position ends with an id.
+std::size_t EventStream::count_unread() const {
+  return exchange_->count_unread("\nid: ") - exchange_->count_unread("event: position\n");
 }
 
 void EventStream::end() {

@@ -35,13 +35,16 @@ class EventStream {
   /// Writes the event `missed` if anything is unreported, and the reader has room for it.
   void report_missed();
   /// Reports what was missed, and then writes the events. False: the reader is too slow, or has left.
-  bool write(std::string_view events);
+  bool write(std::string_view events, bool exceeds_limit = false);
   /// As the event `position`, because Firefox drops an id that comes without data.
   void write_id(std::string_view id);
   void end();
+  /// The publications that wait for the reader.
+  std::size_t count_unread() const;
 
   protocol::TopicReader reader{};
-  bool needs_id = true;  ///< with the next position
+  bool needs_id = true;     ///< with the next position
+  bool is_last_id = false;  ///< the node stops, so that id and the losses before it need no room
   bool may_ask = false;  ///< for a page of the replay: the subscription is in place, and no request is open
 
  private:

@@ -5,9 +5,10 @@
 
 namespace processhub::gateway {
 
-void Suspended::close() {
+void Suspended::close(bool with_streams) {
   const LockGuard lock(mutex);
   is_closed = true;
+  has_stopped = has_stopped || with_streams;
   for (const auto& [socket, connection] : std::exchange(connections, {})) connection.resume();
 }
 
@@ -55,10 +56,10 @@ std::optional<Response> Exchange::take_response(const Response& if_closed) {
   return std::nullopt;
 }
 
-Exchange::Written Exchange::write(std::string_view piece) {
+Exchange::Written Exchange::write(std::string_view piece, bool exceeds_limit) {
   const LockGuard lock(suspended_->mutex);
   if (has_ended_) return Written::reader_is_gone;
-  if (unread_.size() >= kMostUnread) return Written::reader_is_behind;
+  if (unread_.size() >= kMostUnread && !exceeds_limit) return Written::reader_is_behind;
   unread_ += piece;
   resume();
   return Written::yes;
@@ -67,6 +68,13 @@ Exchange::Written Exchange::write(std::string_view piece) {
 std::size_t Exchange::unread() const {
   const LockGuard lock(suspended_->mutex);
   return unread_.size();
+}
+
+std::size_t Exchange::count_unread(std::string_view text) const {
+  const LockGuard lock(suspended_->mutex);
+  std::size_t count = 0;
+  for (auto at = unread_.find(text); at != std::string::npos; at = unread_.find(text, at + 1)) ++count;
+  return count;
 }
 
 void Exchange::end_stream() {
@@ -78,10 +86,11 @@ void Exchange::end_stream() {
 std::optional<std::size_t> Exchange::read_stream(char* into, std::size_t room) {
   const LockGuard lock(suspended_->mutex);
   if (suspended_->abandoned.contains(socket_)) return std::nullopt;
-  if (unread_.empty() && (has_ended_ || suspended_->is_closed)) return std::nullopt;
+  if (unread_.empty() && (has_ended_ || suspended_->has_stopped)) return std::nullopt;
   if (unread_.empty()) suspend();
   const auto size = unread_.copy(into, room);
   unread_.erase(0, size);
+  suspended_->streamed_bytes += size;
   return size;
 }
 

@@ -34,11 +34,14 @@ struct Response {
 struct Suspended {
   Mutex mutex{};
   std::map<int, http::Connection> connections PH_GUARDED_BY(mutex){};  ///< by socket
-  std::set<int> abandoned PH_GUARDED_BY(mutex){};  ///< sockets that were resumed in order to be closed
-  bool is_closed PH_GUARDED_BY(mutex) = false;     ///< nothing waits any more
+  std::set<int> abandoned PH_GUARDED_BY(mutex){};       ///< sockets that were resumed in order to be closed
+  std::set<int> without_stream PH_GUARDED_BY(mutex){};  ///< the sockets of all other open connections
+  std::uint64_t streamed_bytes PH_GUARDED_BY(mutex) = 0;
+  bool is_closed PH_GUARDED_BY(mutex) = false;    ///< only streams wait
+  bool has_stopped PH_GUARDED_BY(mutex) = false;  ///< nothing waits any more
 
   /// Resumes all.
-  void close();
+  void close(bool with_streams);
   /// Ends the connections that their clients have closed. Returns how many such connections are still open.
   std::size_t end_abandoned();
 };
@@ -56,18 +59,22 @@ class Exchange : public http::Incoming {
   PrincipalPtr who{};              ///< null: it has shown no valid token
   std::uint32_t token_serial = 0;  ///< of the token of `who`
   ConnectionShares::Holder holder{};
-  std::string origin{};  ///< of a web page that may read the response
+  bool is_stream = false;  ///< of its response
+  std::string origin{};    ///< of a web page that may read the response
 
   // -- any thread
   /// Once.
   void respond(Response response);
   enum class Written : std::uint8_t { yes, reader_is_behind, reader_is_gone };
-  Written write(std::string_view piece);
+  Written write(std::string_view piece, bool exceeds_limit = false);
   /// Bytes.
   std::size_t unread() const;
+  /// How often the text is in the unread bytes.
+  std::size_t count_unread(std::string_view text) const;
   void end_stream();
 
   // -- for the server
+  int socket() const { return socket_; }
   bool is_abandoned() const;
   /// Suspends the connection if there is none yet. `if_closed` is the response when the server ends first.
   std::optional<Response> take_response(const Response& if_closed);

@@ -83,12 +83,21 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   }
   void close(std::chrono::milliseconds patience) override {
     const LockGuard lock(closing_);
-    ticker_ = {};
-    server_.stop_accepting();
-    feeds_.end_all(std::min(patience, std::chrono::milliseconds(500)));
     server_.close(patience);
-    feeds_.end_all({});  // the subscriptions that began during the drain
     access_.flush();
+  }
+  void end_streams(std::chrono::milliseconds patience) override {
+    const LockGuard lock(closing_);
+    const auto until = std::chrono::steady_clock::now() + patience;
+    ticker_ = {};
+    const auto ended = feeds_.end_all(std::min(patience, std::chrono::milliseconds(500)));
+    server_.await_streams(until);
+    std::size_t unsent = 0;
+    for (const auto& stream : ended) unsent += stream->count_unread();
+    server_.stop();
+    if (unsent != 0)
+      hub_.log().warn(LogPart::hub, "this node has left without sending " + std::to_string(unsent) +
+                                        " publications to event streams, whose readers were too slow");
   }
   std::string url() const override { return url_; }
   runtime::GatewayLoad load() const override {
@@ -127,8 +136,8 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       const auto pattern = path.substr(kTopics.size());
       if (auto refused = access_.authorize_subscription(*exchange, pattern)) return refused;
       feeds_.add(std::string(pattern), exchange);
-      // tick() or close() may have missed it. A browser reconnects after an empty stream, but not after a
-      // 503.
+      // tick() or end_streams() may have missed it. A browser reconnects after an empty stream, but not after
+      // a 503.
       if (access_.has_stale_token(*exchange) || server_.is_draining()) exchange->end_stream();
       return std::nullopt;
     }

@@ -5,6 +5,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/base/thread_name.hpp"
+#include "core/protocol/context.hpp"
 #include "transport/gateway/problems.hpp"
 
 namespace processhub::gateway {
@@ -31,6 +32,10 @@ void HttpServer::on_open(http::Connection connection) {
   name_this_thread("ph-gateway");
   if (options_.certificate != nullptr) options_.certificate->apply_to(connection);
   strangers_.enter(connection.socket());
+  {
+    const LockGuard lock(suspended_->mutex);
+    suspended_->without_stream.insert(connection.socket());
+  }
   --arriving_;
   if (evictions_due_ == 0) return;
   --evictions_due_;
@@ -42,6 +47,7 @@ void HttpServer::on_close(int socket) {
   count_down(connections_);
   const LockGuard lock(suspended_->mutex);
   suspended_->abandoned.erase(socket);
+  suspended_->without_stream.erase(socket);
 }
 
 http::IncomingPtr HttpServer::create(http::Connection connection, std::string_view raw_target) {
@@ -95,7 +101,14 @@ bool HttpServer::respond_or_suspend(const ExchangePtr& exchange) {
 }
 
 void HttpServer::on_complete(const http::IncomingPtr& request) {
-  static_cast<Exchange&>(*request).complete();
+  auto& exchange = static_cast<Exchange&>(*request);
+  exchange.complete();
+  if (exchange.is_stream) {
+    const LockGuard lock(suspended_->mutex);
+    suspended_->without_stream.insert(exchange.socket());
+    if (suspended_->is_closed) ::shutdown(exchange.socket(), SHUT_WR);  // a next request would get 503
+    --streams_;
+  }
   count_down(requests_);
 }
 
@@ -155,6 +168,12 @@ std::optional<Response> HttpServer::refusal(Exchange& exchange) {
 
 bool HttpServer::queue(const ExchangePtr& exchange, const Response& response) {
   responses_.note(response);
+  exchange->is_stream = response.is_stream;
+  if (response.is_stream) {
+    const LockGuard lock(suspended_->mutex);
+    suspended_->without_stream.erase(exchange->socket());
+    ++streams_;
+  }
   const auto read = [exchange](char* into, std::size_t room) { return exchange->read_stream(into, room); };
   auto out = response.is_stream ? http::Outgoing(read) : http::Outgoing(response.body);
   // libmicrohttpd 0.9.75 would send the last chunk, which the client takes for the next response.
@@ -177,14 +196,14 @@ void HttpServer::stop_accepting() {
 }
 
 void HttpServer::count_down(std::atomic<std::size_t>& count) {
-  if (--count != 0 || !is_draining_) return;
+  if (--count > streams_ || !is_draining_) return;
   const LockGuard lock(mutex_);
   idle_.notify_all();
 }
 
-void HttpServer::wait_for_zero(const std::atomic<std::size_t>& count, Deadline until) {
+void HttpServer::wait_for_others(const std::atomic<std::size_t>& count, Deadline until) {
   UniqueLock lock(mutex_);
-  while (count != 0 && idle_.wait_until(lock, until) == std::cv_status::no_timeout) {
+  while (count > streams_ && idle_.wait_until(lock, until) == std::cv_status::no_timeout) {
   }
 }
 
@@ -196,12 +215,35 @@ void HttpServer::close(std::chrono::milliseconds patience) {
   stop_accepting();
   if (!daemon_.is_running()) return;
   const auto begin = std::chrono::steady_clock::now();
-  wait_for_zero(connections_, begin + std::min(kLastRequests, patience / 2));
-  wait_for_zero(requests_, begin + patience / 2);
+  wait_for_others(connections_, begin + std::min(kLastRequests, patience / 2));
+  wait_for_others(requests_, begin + patience / 2);
   is_refusing_ = true;  // a new request would have too little time
-  wait_for_zero(requests_, begin + patience);
-  suspended_->close();
-  wait_for_zero(requests_, std::chrono::steady_clock::now() + kLastResponses);
+  wait_for_others(requests_, begin + patience);
+  suspended_->close(false);
+  wait_for_others(requests_, std::chrono::steady_clock::now() + kLastResponses);
+  const LockGuard lock(suspended_->mutex);
+  for (const int socket : suspended_->without_stream) ::shutdown(socket, SHUT_RDWR);
+}
+
+void HttpServer::await_streams(Deadline until) {
+  const auto streamed_bytes = [this] {
+    const LockGuard lock(suspended_->mutex);
+    return suspended_->streamed_bytes;
+  };
+  constexpr std::chrono::milliseconds kPoll{100};
+  auto progressed = std::chrono::steady_clock::now();
+  for (auto seen = streamed_bytes(); streams_ != 0;) {
+    const auto now = std::chrono::steady_clock::now();
+    if (const auto bytes = streamed_bytes(); std::exchange(seen, bytes) != bytes) progressed = now;
+    if (now >= std::min<Deadline>(until, progressed + protocol::kSilentReceiver)) return;
+    UniqueLock lock(mutex_);
+    if (streams_ != 0) idle_.wait_until(lock, std::min(until, now + kPoll));
+  }
+}
+
+void HttpServer::stop() {
+  if (!daemon_.is_running()) return;
+  suspended_->close(true);
   daemon_.stop();
 }
 

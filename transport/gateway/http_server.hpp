@@ -29,6 +29,7 @@ class RequestHandler {
 
 class HttpServer final : private http::Service {
  public:
+  using Deadline = std::chrono::steady_clock::time_point;
   struct Options {
     std::size_t most_connections = 0;
     std::size_t largest_body = 0;
@@ -36,7 +37,7 @@ class HttpServer final : private http::Service {
   };
 
   HttpServer(Options options, UniqueFd socket, RequestHandler& handler, Concerns& concerns);
-  ~HttpServer() override { close({}); }
+  ~HttpServer() override { close({}), stop(); }
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
@@ -46,14 +47,16 @@ class HttpServer final : private http::Service {
   /// Closes the port. From now on, each response closes its connection.
   void stop_accepting();
   bool is_draining() const { return is_draining_; }
-  /// Waits for a last request on each open connection, and for the responses. One thread at a time.
+  // The steps of its end. One thread at a time.
+  /// Waits for a last request on each open connection, and for the responses. Then only streams are left.
   void close(std::chrono::milliseconds patience);
+  /// Waits until the streams, which have been ended, are written, or none has made progress for some seconds.
+  void await_streams(Deadline until);
+  void stop();
   runtime::GatewayLoad load() const;
   const ResponseCounts& responses() const { return responses_; }
 
  private:
-  using Deadline = std::chrono::steady_clock::time_point;
-
   void on_open(http::Connection connection) override;
   void on_close(int socket) override;
   http::IncomingPtr create(http::Connection connection, std::string_view raw_target) override;
@@ -68,7 +71,8 @@ class HttpServer final : private http::Service {
   std::optional<Response> count_connection(const Exchange& exchange);
   bool respond_or_suspend(const ExchangePtr& exchange);
   bool queue(const ExchangePtr& exchange, const Response& response);
-  void wait_for_zero(const std::atomic<std::size_t>& count, Deadline until);
+  /// Until only those of streams are left.
+  void wait_for_others(const std::atomic<std::size_t>& count, Deadline until);
   void count_down(std::atomic<std::size_t>& count);
 
   const Options options_;
@@ -82,6 +86,7 @@ class HttpServer final : private http::Service {
   std::atomic<std::size_t> evictions_due_{0};  ///< of strangers, as soon as those connections have arrived
   std::atomic<std::size_t> connections_{0};
   std::atomic<std::size_t> requests_{0};
+  std::atomic<std::size_t> streams_{0};  ///< among the requests
   std::atomic<bool> is_draining_{false};
   std::atomic<bool> is_refusing_{false};
   mutable Mutex mutex_{};

@@ -186,19 +186,22 @@ void TopicFeeds::end_if(const std::function<bool(const EventStream&)>& condition
   }
 }
 
-void TopicFeeds::end_all(std::chrono::milliseconds patience) {
+std::vector<TopicFeeds::StreamPtr> TopicFeeds::end_all(std::chrono::milliseconds patience) {
   const auto until = std::chrono::steady_clock::now() + patience;
   UniqueLock lock(mutex_);
   for (const auto& [pattern, feed] : feeds_)
-    for (const auto& stream : feed.streams) stream->needs_id = true;
+    for (const auto& stream : feed.streams) stream->needs_id = stream->is_last_id = true;
   if (!feeds_.empty() && patience.count() > 0 && ask_position(true))
     for (const auto asked = asked_; answered_ < asked;)
       if (position_came_.wait_until(lock, until) == std::cv_status::timeout) break;
+  std::vector<StreamPtr> ended;
   for (auto& [pattern, feed] : std::exchange(feeds_, {})) {
     count_drops(pattern, feed);
     hub_.unsubscribe(feed.subscription.id);
     for (const auto& stream : feed.streams) stream->end();
+    ended.append_range(feed.streams);
   }
+  return ended;
 }
 
 std::size_t TopicFeeds::streams() const {

@@ -23,6 +23,8 @@ namespace processhub::gateway {
 
 class TopicFeeds {
  public:
+  using StreamPtr = std::shared_ptr<EventStream>;
+
   TopicFeeds(Hub::Impl& hub, JsonMapping& json) : hub_(hub), json_(json) {}
 
   /// Responds when the subscription is in place.
@@ -31,12 +33,11 @@ class TopicFeeds {
   /// left.
   void tick(bool with_heartbeats);
   void end_if(const std::function<bool(const EventStream&)>& condition);
-  /// Waits so long for the latest position, which each stream gets as its last id.
-  void end_all(std::chrono::milliseconds patience);
+  /// Waits so long for the latest position, which each stream gets as its last id. Returns the streams.
+  std::vector<StreamPtr> end_all(std::chrono::milliseconds patience);
   std::size_t streams() const;
 
  private:
-  using StreamPtr = std::shared_ptr<EventStream>;
   struct Feed {
     Hub::Impl::Subscription subscription{};
     std::vector<StreamPtr> streams{};

@@ -27,8 +27,10 @@ class Gateway {
   virtual ~Gateway() = default;
   /// The port is bound from construction on. This begins to serve it.
   virtual void open() = 0;
-  /// Takes no more requests, and gives those in progress this much time. May be called twice.
+  /// Takes no more requests, and gives those in progress this much time. Streams go on. May be called twice.
   virtual void close(std::chrono::milliseconds patience) = 0;
+  /// After close(). It waits so long for readers that make progress. May be called twice.
+  virtual void end_streams(std::chrono::milliseconds patience) = 0;
   virtual std::string url() const = 0;
   virtual GatewayLoad load() const = 0;
   /// For `doctor`.
