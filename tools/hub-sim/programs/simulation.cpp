@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "core/api/idempotency.hpp"
 #include "core/api/publishing.hpp"
 #include "core/api/sending.hpp"
@@ -181,6 +183,7 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
 
   /// As a worker publishes it, which cannot be refused. It evicts the history, and fills the outboxes.
   void flood(const programs::Step& step, const std::string& node) {
+    has_flood_ = true;
     for (int left = step.number("size"); left > 0; --left)
       sim_.node(node).submit(protocol::event::PublishTopic{programs::kFloodTopic, "flood",
                                                            Bytes(1'000'000, 'x'), !step.has("lossy")});
@@ -198,7 +201,22 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
                                [](const auto* node) { return node->view().awaits_erasures; });
   }
 
-  void on_effect(const sim::SimNode& /*node*/, const protocol::Effect& effect) override {
+  /// Limits: a turn has one share of deliveries for new publications and one for backlogs, which it "may
+  /// exceed by the backlog of one worker".
+  void on_turn(const sim::SimNode& node) override {
+    const auto turn = deliveries_.extract(node.id());
+    if (turn.empty() || has_flood_) return;  // it can make the loop "hand out as many bytes at once"
+    const auto counts = std::views::values(turn.mapped());
+    const auto beyond_one = std::ranges::fold_left(counts, 0UL, std::plus()) - std::ranges::max(counts);
+    const auto share = sim_.faults().turn_share != 0 ? sim_.faults().turn_share : protocol::TurnShare::kUsual;
+    recorder_.expect(beyond_one <= 2 * share, "turn_keeps_its_share",
+                     fmt::format("a turn of {} makes over {} deliveries", node.name(), beyond_one));
+  }
+
+  void on_effect(const sim::SimNode& node, const protocol::Effect& effect) override {
+    if (const auto* post = get_if<protocol::effect::Post>(&effect);
+        post != nullptr && post->message.topic() != nullptr)
+      ++deliveries_[node.id()][post->serial];
     const auto* log = get_if<protocol::effect::Log>(&effect);
     if (log == nullptr || !log->text.starts_with("erased from the store")) return;
     recorder_.write([&](programs::History& history, programs::Moment now) {
@@ -315,6 +333,8 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   std::map<std::string, protocol::RegistryRows> copies_{};  ///< of the nodes' registry files
   std::vector<std::pair<const Action*, Subscription>> subscriptions_{};
   std::map<std::string, const Action*> listening_clients_{};
+  std::map<NodeId, std::map<std::uint64_t, std::size_t>> deliveries_{};  ///< of the present turn, by serial
+  bool has_flood_ = false;
   Cluster kit_;
   sim::SimCluster& sim_ = kit_.impl_->cluster;
 };

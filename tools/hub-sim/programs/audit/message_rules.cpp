@@ -334,6 +334,15 @@ std::ptrdiff_t moves_between(const Evidence& e, int worker, Moment since, Moment
   return std::max(moves, changes + (was_active && active->stop_reason == StopReason::move ? 1 : 0));
 }
 
+/// The first of the objects that lead up to this one by planned moves.
+const Object& first_of_moves(const Evidence& e, const Object& object) {
+  const Object* before = nullptr;
+  for (const auto& one : e.history.objects)
+    if (one.worker == object.worker && one.child == object.child && one.number < object.number) before = &one;
+  const bool has_moved = before != nullptr && before->stop_reason == StopReason::move && !e.is_replicated;
+  return has_moved ? first_of_moves(e, *before) : object;
+}
+
 /// Messages, Order; Topics; Sending. The sender of a sent message is a durable worker, wherever it runs.
 void in_order(const Evidence& e, std::string_view verbs, int worker) {
   std::map<std::string, std::pair<Moment, const Action*>> latest;
@@ -350,9 +359,12 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
       continue;
     // A transaction's calls are sent "at once", and its casts "after its end".
     const bool is_early = object != nullptr && object->is_durable && step.is("call");
+    // In a hot move, on_stop "runs while the next worker already does".
+    const bool overlaps = object != nullptr && e.is_hot && message->issued >= object->stopped;
+    if (overlaps && !is_stored) continue;
     const auto sender = object == nullptr
                             ? message->node
-                            : std::to_string(is_stored ? object->worker : object->number) +
+                            : std::to_string(is_stored ? object->worker : first_of_moves(e, *object).number) +
                                   (is_early ? '/' + std::to_string(message->origin->run->number) : "");
     const auto [before, earlier] = std::exchange(latest[sender], {*place, message});
     if (*place > before) continue;

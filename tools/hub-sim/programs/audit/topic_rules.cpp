@@ -63,8 +63,16 @@ void add_report(Accounts& accounts, const Missed& loss, bool is_certain) {
   }
 }
 
-void settle(const Accounts& accounts, const std::string& subscriber, bool may_count_twice) {
+/// "A graceful stop loses no reliable publication", unless `drain_timeout` passes. Without a fault, no buffer
+/// is full.
+bool is_lossless(const Evidence& e) {
+  return e.is_calm && !e.any("leave", [](const Action& leave) { return leave.error.has_value(); });
+}
+
+void settle(const Accounts& accounts, const std::string& subscriber, bool may_count_twice, bool may_lose) {
   for (const auto& [key, account] : accounts) {
+    if (!may_lose && key.second && !account.owed.empty())
+      require(false, "nothing_reliable_is_lost", subscriber, " lacks ", *account.owed.front());
     if (!account.is_unbounded && account.owed.size() > account.most_reported)
       require(false, "loss_is_reported", subscriber, " lacks ", *account.owed.front(),
               fmt::format(": {} are lost, and {} reported", account.owed.size(), account.most_reported));
@@ -120,7 +128,7 @@ void worker_is_notified(const Evidence& e, int worker) {
                                std::ranges::any_of(e.history.objects, [&](const Object& one) {
                                  return one.worker == worker && one.child != e.remainders[worker].child;
                                });
-  settle(accounts, "worker " + std::to_string(worker), may_count_twice);
+  settle(accounts, "worker " + std::to_string(worker), may_count_twice, !is_lossless(e) || e.is_replicated);
 }
 
 /// Without a fault, an inexact report is allowed only for "lossy publications during a move", and for a new
@@ -204,7 +212,7 @@ void listener_is_notified(const Evidence& e, const Listener& listener) {
   }
   for (const auto& loss : listener.missed)
     if (loss.topic != kFloodTopic) add_report(accounts, loss, true);
-  settle(accounts, describe(listen), false);
+  settle(accounts, describe(listen), false, !is_lossless(e));
 }
 
 /// "A durable entity that subscribes again gets one inexact report", before its first message.

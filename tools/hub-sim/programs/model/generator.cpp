@@ -58,7 +58,10 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "bus publish listen join join.one_seed leave crash flood cut_listener heal faults.reset faults.link_ring_bytes",
     "bus publish migrate join leave flood config.migration config.redundancy cluster.worker_turn_max cluster.worker_start_max",
     "subscriptions send error throw transactional send.routed send.twice send.key send.client repeat crash full_stop",
-    "subscriptions send join leave send.routed send.twice send.client join.unsubscribed worker.entity"};
+    "subscriptions send join leave send.routed send.twice send.client join.unsubscribed worker.entity",
+    "bus wide publish broadcast listen migrate restart join leave cluster.turn_share worker.tagged",
+    "backlogs publish listen join cluster.turn_share",
+    "moving_senders publish cast migrate join leave config.migration cluster.delay_max"};
 // clang-format on
 
 class Generator {
@@ -84,6 +87,8 @@ class Generator {
       add_burst(steps);
       if (is_of_theme("long_handlers") && long_handlers_ < 2 && rng_.chance(0.3)) add_long_handler(steps);
       if (steps.back().has("one_seed") || (is_of_theme("bus") && rng_.chance(0.6))) add_publications(steps);
+      if (is_of_theme("backlogs") && left == 3) add_stop_with_backlog(steps);
+      if (is_of_theme("moving_senders") && rng_.chance(0.3)) add_moving_sender(steps);
       if (has_keeper_ && rng_.chance(0.4)) add_writes(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
     }
@@ -128,6 +133,8 @@ class Generator {
     offer(step, "worker_start_max", 0.5, {"5ms", "30ms"});
     offer(step, "worker_blocking_max", 0.5, {"40ms"});
     offer(step, "delay_max", 0.5, {"2ms", "10ms"});
+    offer(step, "turn_share", is_of_theme("wide") ? 1 : 0.5, {"1", "2", "5"});
+    if (is_of_theme("backlogs") || is_of_theme("moving_senders")) step.options["bandwidth"] = "1000000";
     return step;
   }
 
@@ -186,7 +193,7 @@ class Generator {
     offer(step, "executor", 0.25, {"process", "process", "dedicated"});
     for (const auto* flag : {"view", "defers_moves"}) offer(step, flag, 0.4);
     offer(step, "timer", step.has("expire") || is_of_theme("crowd") ? 0.1 : 0.6);
-    if (is_on("publish") && rng_.chance(0.7)) step.options["subscribes"];
+    if (is_on("publish") && rng_.chance(is_of_theme("wide") ? 0.95 : 0.7)) step.options["subscribes"];
     for (const auto* hook : {"on_start", "on_stop", "on_role"})
       if (is_on(hook) && rng_.chance(0.5)) step.body.push_back({hook, {}, script(number, 1, false, true)});
     // It throws seven times, so the child is failed before it runs again.
@@ -437,14 +444,43 @@ class Generator {
                      {{"to", worker}, {"at_home", ""}, {"node", std::to_string(between(0, 3))}}});
   }
 
+  /// Mailboxes and outboxes hold more than the line carries in a few seconds.
+  void add_stop_with_backlog(std::vector<Step>& steps) {
+    const auto via = std::to_string(between(0, 3));
+    Step publish{"publish", {{"via", via}, {"pad", "100"}}};
+    if (rng_.chance(0.6)) {
+      publish.options.insert({{"form", "task"}, {"mark", "exclusive"}});
+      publish.body.push_back({"sleep", {{"ms", "100"}}});
+    }
+    steps.insert(steps.end(), between(10, 50), publish);
+    steps.push_back({"wait", {{"ms", pause()}}});
+    steps.push_back({"leave", {{"via", rng_.chance(0.7) ? via : std::to_string(between(0, 3))}}});
+    steps.push_back({"wait", {{"ms", "12000"}}});
+  }
+
+  /// The first messages of the worker are still on their way when it sends the next from another node.
+  void add_moving_sender(std::vector<Step>& steps) {
+    const auto worker = std::to_string(between(0, workers_ - 1));
+    Step message{rng_.pick(Words{"publish", "cast"}), {{"to", std::to_string(between(0, workers_ - 1))}}};
+    const Step later{"call", {{"to", worker}, {"awaited", ""}}, {message}};
+    message.options["pad"] = rng_.pick(Words{"1", "100"});
+    steps.push_back({"call", {{"to", worker}, {"awaited", ""}}, std::vector<Step>(between(1, 3), message)});
+    steps.push_back({rng_.pick(Words{"migrate", "migrate", "leave"}),
+                     {{"to", worker}, {"at_home", ""}, {"node", std::to_string(between(0, 3))}}});
+    steps.push_back({"wait", {{"ms", rng_.pick(Words{"3", "10", "50"})}}});
+    steps.push_back(later);
+  }
+
   sim::Rng rng_;
   const bool has_faults_;
   const bool has_defaults_;
   const std::string theme_ = rng_.pick(kThemes);
   /// In a large cluster, some members are not needed to confirm a request.
-  const int nodes_ = is_of_theme("large_cluster") ? between(3, 5) : between(1, 3);
+  const int nodes_ = is_of_theme("large_cluster")                               ? between(3, 5)
+                     : is_of_theme("backlogs") || is_of_theme("moving_senders") ? 3
+                                                                                : between(1, 3);
   const bool has_keeper_ = rng_.chance(0.75);
-  const int workers_ = between(1, 5) + (has_keeper_ ? 1 : 0);
+  const int workers_ = (is_of_theme("wide") ? between(10, 20) : between(1, 5)) + (has_keeper_ ? 1 : 0);
   const int workflows_ = is_of_theme("workflows") || rng_.chance(0.2) ? between(1, 2) : 0;
   int long_handlers_ = 0;
   std::map<std::string, bool> features_{};

@@ -28,7 +28,7 @@ constexpr std::string_view kOptions =
     "defers_moves timer subscribes to via at_home awaited client with_store again only ms far node ordinary "
     "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
     "user traced old storeless file attempts cancellable fails each other sent unread "
-    "keep expire index large busy size one_seed routed twice unsubscribed erase moved";
+    "keep expire index large busy size one_seed routed twice unsubscribed erase moved pad";
 
 bool is_option(const std::string& name, const std::string& value) {
   static const std::map<std::string_view, std::string_view> kChoices{

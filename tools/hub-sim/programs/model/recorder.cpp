@@ -99,7 +99,9 @@ Envelope Recorder::envelope_of(const Action& action) const {
   const auto& step = *action.step;
   return {id_of(action.worker),
           step.text("misfit") == "name" ? "unknown" : handler_name(form_of(step), mark_of(step)),
-          step.has("misfit") ? encode(std::string("no order")) : encode(Order{action.message}),
+          step.has("misfit") ? encode(std::string("no order"))
+          : step.has("pad")  ? encode(PaddedOrder{action.message, Bytes(step.number("pad") * 1'000UL, 'x')})
+                             : encode(Order{action.message}),
           step.has("key") ? "key" + std::to_string(action.message) : "",
           step.has("node") ? "n" + step.text("node") : "",
           &step,

@@ -16,6 +16,12 @@ struct Order {
   Number action = 0;
   PROCESSHUB_FIELDS(action)
 };
+/// Its receiver reads it as an Order.
+struct PaddedOrder {
+  Number action = 0;
+  Bytes padding{};
+  PROCESSHUB_FIELDS(action, padding)
+};
 struct Receipt {
   Number run = 0;
   PROCESSHUB_FIELDS(run)
