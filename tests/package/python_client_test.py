@@ -137,6 +137,16 @@ async def a_shared_subscription_reports_in_its_task(endpoint):
         reading.cancel()
 
 
+async def a_shared_subscription_outlives_an_unreadable_body(endpoint):
+    async with SharedClient(endpoint) as client:
+        reports = []
+        news = await client.subscribe('odd', on_missed=reports.append)
+        for body in b'\xc1', b'\x07':
+            await client.request('publish', topic='odd', message='m', body=body)
+        message = await asyncio.wait_for(anext(news), 20)
+        assert (message.body, message.missed, [one.count for one in reports]) == (7, 1, [1])
+
+
 def seeded_programs_are_different_callers(endpoint):
     callers = set()
     for _ in 'ab':
@@ -461,6 +471,7 @@ def main():
             a_subscriber_that_was_idle_gets_what_came(endpoint)
             a_slow_subscriber_is_told_what_it_has_missed(endpoint)
             asyncio.run(a_shared_subscription_reports_in_its_task(endpoint))
+            asyncio.run(a_shared_subscription_outlives_an_unreadable_body(endpoint))
             seeded_programs_are_different_callers(endpoint)
             a_datetime_is_sent_as_nanoseconds(endpoint)
             asyncio.run(a_reply_is_a_coroutine_for_many_waiters(endpoint))

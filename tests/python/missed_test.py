@@ -1,5 +1,7 @@
 """Reports of lost publications: in a worker, and in a client's queue."""
 
+import itertools
+import sys
 import unittest
 from unittest import mock
 
@@ -9,6 +11,7 @@ import support  # noqa: F401
 import processhub
 from processhub import Missed, subscriptions
 from processhub.testing import Node
+from processhub.topics import PatternTree, matches
 from processhub.worker_type import WorkerType
 
 A, B = ('a', 1), ('b', 2)
@@ -56,8 +59,8 @@ class QueueTest(unittest.TestCase):
         self.topics.on_new_session(True)
         self.topics.want({'t.*', 't.x'}, 0, dict.fromkeys(['t.*', 't.x'], self.seen.append))
 
-    def news(self, topic, number, order, missed=0, reports_losses=True):
-        body = msgpack.packb([topic, 'm', b'', number, order, True, A, missed], use_bin_type=False)
+    def news(self, topic, number, order, missed=0, reports_losses=True, content=b''):
+        body = msgpack.packb([topic, 'm', content, number, order, True, A, missed], use_bin_type=False)
         self.topics.on_news(body, reports_losses)
 
     def lose(self, *gaps):
@@ -127,3 +130,53 @@ class QueueTest(unittest.TestCase):
         self.news('t.x', 2, 3)
         self.assertRaises(KeyError, self.read)
         self.assertEqual(self.read(), [Missed('t.x', A, 1, True, True), ('t.x', 2, 0)])
+
+    def test_a_body_that_is_not_msgpack_is_an_error_and_a_loss(self):
+        bodies = [b'\xc1', b'\x92\x01', b'\x01' + b'x' * 100_000, b'\x91' * 5_000 + b'\x01',
+                  b'\xd5\xff\x00\x00', b'\x81' + b'\x91' * 1_000 + b'\x01\x01']
+        for number, content in enumerate(bodies, 1):
+            self.news('t.x', number, number, content=content)
+        self.news('t.x', 7, 7)
+        self.news('t.x', 8, 8)
+        for _ in bodies:
+            with self.assertRaises(processhub.Error) as raised:
+                self.read()
+            self.assertEqual(raised.exception.code, 'no_such_message')
+            self.assertRegex(raised.exception.text,
+                             "^the body of 'm' on the topic 't.x' from node a .{30,99}$")
+        self.assertEqual(self.read(), [Missed('t.x', A, 1, True, True)] * 6 + [('t.x', 7, 6), ('t.x', 8, 0)])
+        self.assertEqual(self.topics.drops, 6)
+
+    def calls_to_report(self, count):
+        """With that many patterns, each of which has a function of its own and loses a publication."""
+        self.setUp()
+        functions = {f't.{i}' + '.*' * (i % 2): lambda missed: self.seen.append(missed) for i in range(count)}
+        self.topics.want(set(functions), 0, functions)
+        self.lose([A, True, 0, count, [[pattern.replace('*', 'x'), 1] for pattern in functions]])
+        calls = itertools.count()
+        sys.setprofile(lambda *_: next(calls))
+        try:
+            self.assertEqual(len(self.read()), count)
+        finally:
+            sys.setprofile(None)
+        return next(calls)
+
+    def test_a_report_costs_the_same_with_ten_times_the_patterns(self):
+        self.assertLess(self.calls_to_report(1_000), 11 * self.calls_to_report(100))
+
+
+class PatternTest(unittest.TestCase):
+    def test_wildcards(self):
+        topics = 'a', 'a.b', 'a.b.c', 'b.b', 'a+b'
+        for pattern, expected in [('a', ['a']), ('*', ['a', 'a+b']), ('a.>', ['a.b', 'a.b.c']),
+                                  ('*.b', ['a.b', 'b.b']), ('>', [*topics]), ('a.b.c.>', [])]:
+            self.assertEqual([topic for topic in topics if matches(pattern, topic)], expected, pattern)
+
+    def test_the_tree_finds_exactly_the_patterns_that_match(self):
+        def joined(tokens):
+            return ['.'.join(one) for size in (1, 2, 3) for one in itertools.product(tokens, repeat=size)]
+
+        patterns = [one for one in joined('ab*>') if '>.' not in one]
+        tree = PatternTree(patterns)
+        for topic in joined('abc'):
+            self.assertCountEqual(tree.matching(topic), [one for one in patterns if matches(one, topic)])

@@ -23,9 +23,10 @@ from processhub.call_frames import (LONGEST_TIMEOUT, NAMED, SWEEP, _call_request
                                     _raise_unless_retried, _reply_token)
 from processhub.client import (CALL_REPLY, CALL_REQUEST, CLOSED, IDLE_LIMIT, PATIENCE_WITH_SWEEPS,
                                RETRY_PAUSE, Client, _check_size, _refused)
+from processhub.encoding import decode_answer
 from processhub.errors import Error
 from processhub.keys import Key
-from processhub_session import DATA, QUIET, Broken, Session, unpack, with_key
+from processhub_session import DATA, QUIET, Broken, Session, with_key
 
 CONNECT_SLICE = 3.0  # seconds after which a thread that connects notices a cancellation
 SEND_GRACE = 5.0  # seconds for which a request with timeout=0 may wait for its turn
@@ -430,7 +431,7 @@ class Dispatcher:
         except Error as error:
             return self._retry_or_fail(call, error)
         self._unanswered.discard(call.child)
-        _settle(call.reply, lambda: unpack(answer))
+        _settle(call.reply, lambda: decode_answer(answer))
         self._remove(call)
 
     def _calls_in(self, session: Session) -> list[_Call]:

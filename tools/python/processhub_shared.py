@@ -52,7 +52,8 @@ class _Subscription:
                 except Error as error:
                     if error.code == 'stopped':
                         return
-                    if error.code not in ('overloaded', 'refused'):  # else late, or no node at present
+                    # It was late, there is no node at present, or a body was unreadable and is reported.
+                    if error.code not in ('overloaded', 'refused', 'no_such_message'):
                         raise
                     continue
                 while self._on_missed and self.reports:

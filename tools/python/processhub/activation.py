@@ -11,7 +11,7 @@ from processhub.binding import Misfit, Reader
 from processhub.blocking import Job
 from processhub.channel import Channel, decode_error, encode_error, frame, padded, printable
 from processhub.coroutines import Pending, Task, complete
-from processhub.encoding import NIL, decode, encoder
+from processhub.encoding import NIL, decode, decode_answer, encoder
 from processhub.errors import Error, refusal_of
 from processhub.restoring import Snapshot
 from processhub.state import State
@@ -168,10 +168,7 @@ class Activation:
         if error:
             return complete(pending, error=decode_error(error))
         try:
-            answer = decode(body)
-        except (ValueError, TypeError) as why:
-            return complete(pending, error=Error('no_reply', f'the answer is not valid msgpack: {why!r}'))
-        try:
+            answer = decode_answer(body)
             answer = read(answer) if read else answer
         except Error as misfit:
             return complete(pending, error=misfit)

@@ -15,7 +15,7 @@ from types import GenericAlias, NoneType, UnionType
 from typing import Any, Callable
 
 from processhub.custom_types import codec_of, element_class, is_array_hint, to_array
-from processhub.encoding import TEXT_ERRORS, decode
+from processhub.encoding import TEXT_ERRORS, decode, reason_of
 from processhub.times import to_datetime
 
 LABEL = 'ph.fields'  # C++ appends {LABEL: [names]} to the structs in args, sent messages and reminders
@@ -334,7 +334,7 @@ class Fields:
         try:
             value = decode(body)
         except (ValueError, TypeError) as error:
-            raise Misfit(f'the body is not valid msgpack: {error!r}') from None
+            raise Misfit(f'the body is not valid msgpack: {reason_of(error)}') from None
         try:
             return self.bind({} if value is None else value)
         except RecursionError:

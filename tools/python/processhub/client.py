@@ -25,6 +25,7 @@ import zmq
 from processhub.call_frames import NAMED as NAMED
 from processhub.call_frames import (SWEEP, _call_request, _call_result, _pack_message, _raise_unless_retried,
                                     _reply_token)
+from processhub.encoding import decode_answer
 from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error, _code_name
 from processhub.keys import Key
@@ -47,6 +48,7 @@ PATIENCE_WITH_SWEEPS = 2.0
 RETRY_PAUSE = 0.01
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
+LONGEST_KEY_FILE = 64 << 10  # characters that are read
 DROPS_EVERY = 1.0  # seconds between the counts of dropped publications that a node gets
 CLOSED = 'this client is closed, or this process was forked: create a new client in this process'
 
@@ -61,8 +63,9 @@ def _refused(why: str) -> Error:
 
 
 def _key(path: Any, name: str) -> bytes:
-    with open(path, encoding='utf-8') as file:
-        found = re.search(rf'^\s*{name}\s*=\s*"?([^"\s]{{40}})"?\s*$', file.read(), re.MULTILINE)
+    with open(path, encoding='utf-8', errors='replace') as file:
+        text = file.read(LONGEST_KEY_FILE)
+    found = re.search(rf'^[^\S\n]*{name}\s*=\s*"?([^"\s]{{40}})"?\s*$', text, re.MULTILINE)
     if not found:
         raise Error('invalid', f'{path} has no `{name}`')
     return found[1].encode()
@@ -130,7 +133,8 @@ class Client:
              idempotency_key: Key = None) -> Any:
         """The handler's answer; a message type's fields are a dict (or a list in their order).
         A durable receiver handles one call for each `idempotency_key`, and repeats its answer."""
-        return unpack(self.call_raw(child, *with_key(message, _pack_message(body), idempotency_key), timeout))
+        name, content = with_key(message, _pack_message(body), idempotency_key)
+        return decode_answer(self.call_raw(child, name, content, timeout))
 
     def call_raw(self, child: str, message: str, body: bytes = b'', timeout: float = 5.0,
                  named: bool = True, *, idempotency_key: Key = None) -> bytes:
@@ -197,7 +201,8 @@ class Client:
         self._want(self._topics.since.keys() - patterns, timeout, {})
 
     def next_message(self, timeout: float = 5.0) -> TopicMessage | None:
-        """A TopicMessage, or None if none comes in time. Goes on with another node when its own dies or leaves."""
+        """A TopicMessage, or None if none comes in time. Goes on with another node when its own dies or
+        leaves. Raises `no_such_message` for a body that is not msgpack; the next call continues after it."""
         if time.monotonic() < self._last_listened + LISTEN_EVERY and os.getpid() == self._process:
             if news := self._topics.take():
                 return news

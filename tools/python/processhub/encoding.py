@@ -10,6 +10,7 @@ from typing import Any, Callable
 import msgpack
 
 from processhub.custom_types import NATIVE, Codec, codec_of, is_array_class
+from processhub.errors import Error
 from processhub.times import _encode_time
 
 NIL = b'\xc0'
@@ -83,5 +84,22 @@ def decode(data: bytes) -> Any:
     try:
         return msgpack.unpackb(data, strict_map_key=False, unicode_errors=TEXT_ERRORS)
     except TypeError:  # a map has arrays or maps as keys
+        pass
+    try:
         return msgpack.unpackb(data, strict_map_key=False, unicode_errors=TEXT_ERRORS,
                                object_pairs_hook=lambda pairs: {_hashable(k): v for k, v in pairs})
+    except RecursionError:
+        raise ValueError('the key of a map is nested too deeply') from None
+
+
+def decode_answer(data: bytes) -> Any:
+    """For the caller of a handler, which may answer with any bytes."""
+    try:
+        return decode(data)
+    except (ValueError, TypeError) as why:
+        raise Error('no_reply', f'the answer is not valid msgpack: {reason_of(why)}') from None
+
+
+def reason_of(failure: Exception) -> str:
+    """Some exceptions of msgpack have no text, and the repr() of others contains all of the data."""
+    return str(failure) or type(failure).__name__

@@ -3,14 +3,14 @@ next_message() reads. Used by the client's thread. core/node/client_topics.hpp i
 
 import collections
 import dataclasses
-import math
 import time
 from typing import Any, Callable, Iterable
 
 import msgpack
 
-from processhub.encoding import TEXT_ERRORS, decode
-from processhub.topics import Missed, concerns, matches
+from processhub.encoding import TEXT_ERRORS, decode, reason_of
+from processhub.errors import Error
+from processhub.topics import Missed, PatternTree
 
 MOST_NUMBERS = 100_000  # topics whose messages are counted
 MOST_QUEUED_BYTES = 64 << 20
@@ -51,6 +51,12 @@ class LossCounts:
         else:
             self._bytes += ENTRY_BYTES + len(key[2])
         self._counts[key] = count
+
+    def add_evicting(self, key: Key, count: int) -> None:
+        """Stays exact, and forgets the oldest topics instead: they may never be used again."""
+        while not self.has_room_for(key):
+            self.take_oldest()
+        self.add(key, count)
 
     def take_count(self, key: Key) -> int:
         if key not in self._counts:
@@ -93,13 +99,20 @@ def _gaps_in(replay: bytes) -> Iterable[tuple[Node | None, bool, int, int, list[
         yield None if node is None else nodes[node], reliable, after, upto, counts
 
 
+def _distinct(functions: list[OnMissed]) -> Iterable[OnMissed]:
+    try:
+        return dict.fromkeys(functions)
+    except TypeError:  # a callable object need not be hashable
+        return {id(function): function for function in functions}.values()
+
+
 class Subscriptions:
     """A Session passes it what arrives. It calls the program's `on_missed` functions only in take()."""
 
     def __init__(self) -> None:
         self.since: dict[str, float] = {}  # by pattern
-        self._wildcards: list[str] = []  # the patterns of `since` that have one
-        self.drops = 0  # publications that the queue has dropped, and no node has counted yet
+        self._tree: PatternTree | None = None  # of `since`; built on first use
+        self.drops = 0  # publications that were dropped here, and that no node has counted yet
         self._on_missed: dict[str, OnMissed] = {}  # by pattern
         self._streams: dict[tuple[tuple[bytes, int], bool], _Stream] = {}  # by publisher and kind, as sent
         self._numbers = 0  # topics in all streams
@@ -109,6 +122,7 @@ class Subscriptions:
         self._bytes = 0
         self._unreported, self._unrepeated = LossCounts(), LossCounts()
         self._has_dropped = False  # `_unrepeated` may have entries
+        self._unreadable: LossCounts | None = None  # take() adds them to `missed`
         self._due_reports: collections.deque[tuple[OnMissed, Missed]] = collections.deque()
 
     def __bool__(self) -> bool:
@@ -120,7 +134,7 @@ class Subscriptions:
 
     def want(self, patterns: set[str], asked: float, on_missed: dict[str, OnMissed]) -> None:
         self.since = {pattern: self.since.get(pattern, asked) for pattern in patterns}
-        self._wildcards = [pattern for pattern in patterns if '*' in pattern or '>' in pattern]
+        self._tree = None
         self._on_missed = {pattern: one for pattern, one in self._on_missed.items() if pattern in patterns}
         self._on_missed.update(on_missed)
 
@@ -178,7 +192,8 @@ class Subscriptions:
                     self._last_of(stream, topic.encode('utf-8', TEXT_ERRORS)).reported += count
 
     def take(self) -> TopicMessage | None:
-        """The next publication, after the reports of the losses before it."""
+        """The next publication, after the reports of the losses before it. A publication that cannot be
+        decoded raises an Error, and is a loss."""
         while self._queue or self._due_reports:
             if self._due_reports:
                 on_missed, report = self._due_reports.popleft()
@@ -187,19 +202,39 @@ class Subscriptions:
                 size, topic, message, content, who, number, missed, reliable = entry
                 self._bytes -= size
                 name = message.decode('utf-8', TEXT_ERRORS)
-                return TopicMessage(topic, name, decode(content), who, number, missed, reliable)
+                if self._unreadable is not None:
+                    missed += self._unreadable.take_count((who, reliable, topic))
+                    self._unreadable = self._unreadable or None
+                try:
+                    return TopicMessage(topic, name, decode(content), who, number, missed, reliable)
+                except (ValueError, TypeError) as why:
+                    self._lose_unreadable((who, reliable, topic), missed)
+                    what = f'the body of {name[:200]!r} on the topic {topic!r} from node {who[0]}'
+                    raise Error('no_such_message', f'{what} is not valid msgpack: {reason_of(why)}') from None
             else:
                 self._take_reports()
         return None
 
     def _take_reports(self) -> None:
         while self._unreported:
-            missed = self._unreported.take_oldest()
-            functions: list[OnMissed] = []  # each once, as a publication comes once for all patterns
-            for pattern, function in self._on_missed.items():
-                if function not in functions and concerns(missed, pattern):
-                    functions.append(function)
-            self._due_reports.extend((function, missed) for function in functions)
+            self._make_due(self._unreported.take_oldest())
+
+    def _make_due(self, missed: Missed) -> None:
+        """Each function gets it once, as a publication comes once for all patterns."""
+        patterns = self._matching(missed.topic) if missed.exact else self._on_missed
+        functions = _distinct([self._on_missed[one] for one in patterns if one in self._on_missed])
+        self._due_reports.extend((function, missed) for function in functions)
+
+    def _matching(self, topic: str) -> list[str]:
+        if self._tree is None:
+            self._tree = PatternTree(self.since)
+        return self._tree.matching(topic)
+
+    def _lose_unreadable(self, key: Key, missed: int) -> None:
+        self.drops += 1
+        self._make_due(Missed(key[2], key[0], 1, key[1], True))
+        self._unreadable = self._unreadable or LossCounts()
+        self._unreadable.add_evicting(key, 1 + missed)
 
     def _stream_of(self, publisher: tuple[bytes, int], reliable: bool) -> _Stream:
         return self._streams.setdefault((publisher, reliable), _Stream((publisher[0].decode(), publisher[1])))
@@ -216,10 +251,7 @@ class Subscriptions:
 
     def _is_wanted_since(self, last: _Last) -> bool:
         """What is published between two subscriptions is not missed."""
-        if self.since.get(last.topic, math.inf) <= last.came:
-            return True
-        return any(self.since[pattern] <= last.came and matches(pattern, last.topic)
-                   for pattern in self._wildcards)
+        return any(self.since[pattern] <= last.came for pattern in self._matching(last.topic))
 
     def _report(self, key: Key, count: int) -> None:
         if not self._unreported:
@@ -230,6 +262,4 @@ class Subscriptions:
         self.drops += 1
         self._has_dropped = True
         self._report(key, 1)
-        while not self._unrepeated.has_room_for(key):  # a topic that is never used again must make room
-            self._unrepeated.take_oldest()
-        self._unrepeated.add(key, 1 + missed)
+        self._unrepeated.add_evicting(key, 1 + missed)

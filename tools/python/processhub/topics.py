@@ -1,11 +1,9 @@
 """Topics, their patterns, and reports of losses. `*` is one token, and a final `>` is one or more."""
 
 import dataclasses
-import re
-import urllib.parse
+from typing import Iterable
 
-from processhub.encoding import TEXT_ERRORS
-from processhub.entity_keys import escape_key
+from processhub.entity_keys import escape_key, unescape_key
 
 MISSED = 'ph.missed'  # the message that carries a Missed to a worker
 
@@ -17,12 +15,38 @@ def escape_topic_part(text: str) -> str:
 
 def unescape_topic_part(part: str) -> str:
     """The text that escape_topic_part() has made this token from."""
-    return '' if part == '%' else urllib.parse.unquote(part, errors=TEXT_ERRORS)
+    return unescape_key(part)
 
 
 def matches(pattern: str, topic: str) -> bool:
-    tokens = ({'*': '[^.]+', '>': '.+'}.get(token, re.escape(token)) for token in pattern.split('.'))
-    return re.fullmatch(r'\.'.join(tokens), topic) is not None
+    wanted, tokens = pattern.split('.'), topic.split('.')
+    if wanted[-1] == '>':
+        wanted[-1:] = ['*'] * max(1, len(tokens) - len(wanted) + 1)
+    return len(wanted) == len(tokens) and all(
+        token and one in ('*', token) for one, token in zip(wanted, tokens))
+
+
+class PatternTree:
+    """Patterns by their tokens. A search visits only the branches that match the topic."""
+
+    __slots__ = '_branches', '_pattern'
+
+    def __init__(self, patterns: Iterable[str] = ()) -> None:
+        self._branches: dict[str, PatternTree] = {}
+        self._pattern = ''  # that ends here
+        for pattern in patterns:
+            tree = self
+            for token in pattern.split('.'):
+                tree = tree._branches.get(token) or tree._branches.setdefault(token, PatternTree())
+            tree._pattern = pattern
+
+    def matching(self, topic: str) -> list[str]:
+        found: list[PatternTree] = []
+        trees = [self]
+        for token in topic.split('.'):
+            found += (tree._branches['>'] for tree in trees if '>' in tree._branches)
+            trees = [tree._branches[one] for tree in trees for one in (token, '*') if one in tree._branches]
+        return [tree._pattern for tree in found + trees if tree._pattern]
 
 
 @dataclasses.dataclass(frozen=True)
