@@ -3,6 +3,7 @@
 // a file with one hub. [plugin.NAME] belongs to the node.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "core/config/child_options.hpp"
@@ -124,6 +125,36 @@ AllowedKeys top_keys() {
   return keys;
 }
 
+/// The children of one section, before they are made.
+struct ChildSection {
+  HubDraft* hub = nullptr;
+  ChildSpec spec{};
+  std::optional<std::size_t> count{};  ///< of [children.X], whose ids are numbered
+  std::string where{};
+};
+
+/// Each child has its own copy of the spec, so a short file can describe more than any machine holds.
+constexpr std::uint64_t kMostBytesOfChildren = 1ULL << 30;
+
+/// About the memory of one child in a configuration.
+std::uint64_t bytes_of_child(const ChildSpec& spec) {
+  constexpr std::size_t kFixed = 512;
+  constexpr std::size_t kEntry = 64;
+  auto bytes = kFixed + spec.id.size() + spec.type.size() + spec.args.bytes().size() + spec.tag.size() +
+               spec.requires_role.size() + spec.parent.size();
+  for (const auto& [key, value] : spec.metadata) bytes += kEntry + key.size() + value.size();
+  for (const auto& node : spec.nodes) bytes += kEntry + node.size();
+  return bytes;
+}
+
+void add_children(const ChildSection& section) {
+  for (std::size_t i = 0; i < section.count.value_or(1); ++i) {
+    auto& spec = section.hub->config.static_children.emplace_back(section.spec);
+    if (section.count) spec.id += "-" + std::to_string(i);
+    section.hub->child_where.push_back(section.where);
+  }
+}
+
 class FileReader {
  public:
   explicit FileReader(IniFile file) : file_(std::move(file)) { draft_.path = file_.path; }
@@ -135,6 +166,7 @@ class FileReader {
     for (std::size_t i = 0; i < places_.size(); ++i) {
       if (auto ok = read(file_.sections[i], places_[i]); !ok) return ok.error();
     }
+    for (const auto& section : children_) add_children(section);
     return std::move(draft_);
   }
 
@@ -302,8 +334,7 @@ class FileReader {
     if (!settings) return settings.error();
     auto spec = make_child(place.name, *settings);
     if (!spec) return spec.error();
-    add_child(hub_of(place), std::move(*spec), file_.where(section));
-    return {};
+    return note_children({&hub_of(place), std::move(*spec), std::nullopt, file_.where(section)});
   }
 
   Result<void> read_children(const IniSection& section, const Place& place) {
@@ -311,13 +342,21 @@ class FileReader {
     if (!settings) return settings.error();
     const auto count = child_count(*settings);
     if (!count) return at_section(section, count.error());
-    const auto first = make_child(place.name, *settings);
-    if (!first) return first.error();
-    for (std::size_t i = 0; i < *count; ++i) {
-      ChildSpec spec = *first;
-      spec.id += "-" + std::to_string(i);
-      add_child(hub_of(place), std::move(spec), file_.where(section));
+    auto spec = make_child(place.name, *settings);
+    if (!spec) return spec.error();
+    return note_children({&hub_of(place), std::move(*spec), *count, file_.where(section)});
+  }
+
+  Result<void> note_children(ChildSection section) {
+    const auto each = bytes_of_child(section.spec);
+    bytes_of_children_ += each * section.count.value_or(1);
+    if (bytes_of_children_ > kMostBytesOfChildren) {
+      return {ErrorCode::invalid, section.where + ": the children of this file take more than 1 GiB, with " +
+                                      std::to_string(section.count.value_or(1)) + " of " +
+                                      std::to_string(each) +
+                                      " bytes each in this section; reduce count, args or metadata"};
     }
+    children_.push_back(std::move(section));
     return {};
   }
 
@@ -358,15 +397,12 @@ class FileReader {
     return {error.code, placed ? error.message : file_.where(section) + ": " + error.message};
   }
 
-  static void add_child(HubDraft& hub, ChildSpec spec, std::string where) {
-    hub.config.static_children.push_back(std::move(spec));
-    hub.child_where.push_back(std::move(where));
-  }
-
   IniFile file_;
   std::vector<Place> places_{};  ///< one per section
   bool several_form_ = false;
   NodeDraft draft_{};
+  std::vector<ChildSection> children_{};  ///< they point to the hubs of draft_
+  std::uint64_t bytes_of_children_ = 0;
 };
 
 }  // namespace

@@ -5,11 +5,10 @@
 
 #include <array>
 #include <ctime>
-#include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "core/base/shared_library.hpp"
+#include "core/config/forms/text.hpp"
 #include "transport/gateway/tokens.hpp"
 
 namespace processhub::gateway {
@@ -34,11 +33,11 @@ struct Gnutls : SharedLibrary {
 using Credentials = std::shared_ptr<gnutls_certificate_credentials_st>;
 
 Result<std::string> read_pem(const std::string& option, const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  if (text.view().find("-----BEGIN") == std::string_view::npos)
-    return {ErrorCode::invalid, option + ": " + path + " is not a readable PEM file"};
-  return text.str();
+  constexpr std::size_t kLargest = 1U << 20;
+  auto text = config::read_text_file(path, kLargest);
+  if (text && text->contains("-----BEGIN")) return text;
+  return {ErrorCode::invalid,
+          option + ": " + path + " is not a readable PEM file" + (text ? "" : ": " + text.error().message)};
 }
 
 gnutls_datum_t datum_of(std::string& text) {

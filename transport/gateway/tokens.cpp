@@ -4,10 +4,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <fstream>
 #include <map>
 #include <ranges>
-#include <sstream>
 #include <system_error>
 
 #include "core/base/text/shown_text.hpp"
@@ -115,12 +113,11 @@ Result<std::vector<Token>> read_tokens(const std::string& path) {
 }
 
 std::vector<Token> without_revoked(std::vector<Token> tokens, const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream bytes;
-  if (!(bytes << file.rdbuf())) return tokens;
-  const auto text = config::decoded(bytes.str());
+  constexpr std::size_t kLargest = 32U << 20;  // as for read_ini()
+  const auto text = config::read_text_file(path, kLargest);
+  if (!text || text->empty()) return tokens;
   std::erase_if(tokens, [&](const Token& token) {
-    return std::ranges::none_of(std::views::split(text, '\n'), [&](const auto& characters) {
+    return std::ranges::none_of(std::views::split(*text, '\n'), [&](const auto& characters) {
       const std::string_view line(characters);
       const auto at = line.find(token.written);
       return at != std::string_view::npos && at <= line.find_first_of("#;");

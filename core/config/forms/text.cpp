@@ -7,6 +7,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "core/base/text/strings.hpp"
 
@@ -67,27 +68,7 @@ void append_utf8(std::string& out, std::uint32_t c) {
   }
 }
 
-/// Units of two or four bytes.
-struct Wide {
-  std::size_t size = 0;  ///< 0: it is not wide
-  bool big_endian = false;
-  std::size_t mark = 0;  ///< bytes of the mark in front
-};
-
-Wide width_of(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  if (bytes.starts_with("\xFF\xFE\0\0"sv)) return {4, false, 4};
-  if (bytes.starts_with("\0\0\xFE\xFF"sv)) return {4, true, 4};
-  if (bytes.starts_with("\xFF\xFE"sv)) return {2, false, 2};
-  if (bytes.starts_with("\xFE\xFF"sv)) return {2, true, 2};
-  // Without a mark the first letter tells: text has no zeros.
-  if (bytes.size() >= 4 && bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0) return {2, false, 0};
-  if (bytes.size() >= 4 && bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0) return {2, true, 0};
-  return {};
-}
-
-std::string from_wide(std::string_view bytes, const Wide& wide) {
-  bytes.remove_prefix(wide.mark);
+std::string from_wide(std::string_view bytes, const WideEncoding& wide) {
   const auto unit = [&](std::size_t at) {
     std::uint32_t value = 0;
     for (std::size_t i = 0; i < wide.size; ++i) {
@@ -123,13 +104,37 @@ void unify_line_ends(std::string& text) {
 
 }  // namespace
 
-std::string decoded(std::string_view bytes) {
-  const auto wide = width_of(bytes);
-  std::string text = wide.size > 0 ? from_wide(bytes, wide) : std::string(bytes);
-  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
-  if (text.find('\r') != std::string::npos) unify_line_ends(text);
+WideEncoding wide_encoding_of(std::string_view bytes) {
+  using namespace std::string_view_literals;
+  if (bytes.starts_with("\xFF\xFE\0\0"sv)) return {4, false, 4};
+  if (bytes.starts_with("\0\0\xFE\xFF"sv)) return {4, true, 4};
+  if (bytes.starts_with("\xFF\xFE"sv)) return {2, false, 2};
+  if (bytes.starts_with("\xFE\xFF"sv)) return {2, true, 2};
+  // Without a mark the first letter tells: text has no zeros.
+  if (bytes.size() >= 4 && bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0) return {2, false, 0};
+  if (bytes.size() >= 4 && bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0) return {2, true, 0};
+  if (bytes.size() >= 4 && bytes[0] != 0 && bytes.substr(1, 3) == "\0\0\0"sv) return {4, false, 0};
+  if (bytes.size() >= 4 && bytes[3] != 0 && bytes.starts_with("\0\0\0"sv)) return {4, true, 0};
+  return {};
+}
+
+std::string TextDecoder::decode(std::string_view piece, bool is_last) {
+  const bool is_first = !wide_;
+  if (is_first) piece.remove_prefix(wide_.emplace(wide_encoding_of(piece)).mark);
+  auto text = std::exchange(high_surrogate_, {});
+  text += piece;
+  if (wide_->size == 2 && !is_last && (text[text.size() - (wide_->big_endian ? 2 : 1)] & 0xFC) == 0xD8) {
+    high_surrogate_ = text.substr(text.size() - 2);
+    text.resize(text.size() - 2);
+  }
+  if (wide_->size > 0) text = from_wide(text, *wide_);
+  if (is_first && text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+  if (std::exchange(after_return_, text.ends_with('\r')) && text.starts_with('\n')) text.erase(0, 1);
+  if (text.contains('\r')) unify_line_ends(text);
   return text;
 }
+
+std::string decoded(std::string_view bytes) { return TextDecoder().decode(bytes, true); }
 
 Result<std::string> read_text_file(const std::string& path, std::size_t largest) {
   constexpr std::size_t kPiece = 1U << 16;
@@ -141,7 +146,7 @@ Result<std::string> read_text_file(const std::string& path, std::size_t largest)
   std::string bytes;
   while (file) {
     const auto size = bytes.size();
-    bytes.resize(size + std::max(kPiece, size));
+    bytes.resize(std::min(size + std::max(kPiece, size), largest + 1));
     file.read(bytes.data() + size, static_cast<std::streamsize>(bytes.size() - size));
     bytes.resize(size + static_cast<std::size_t>(file.gcount()));
     if (bytes.size() > largest)
@@ -202,6 +207,18 @@ Quote quote_at(std::string_view text) {
 bool is_ornament(std::string_view line) {
   if (line.starts_with("```")) return true;
   return line.size() >= 3 && line.find_first_not_of("=-*_~+") == std::string_view::npos;
+}
+
+bool is_json_deeper_than(std::string_view json, int levels) {
+  int depth = 0;
+  bool in_text = false;
+  for (std::size_t at = 0; at < json.size() && depth <= levels; ++at) {
+    const char c = json[at];
+    if (c == '"') in_text = !in_text;
+    if (in_text && c == '\\') ++at;
+    if (!in_text) depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
+  }
+  return depth > levels;
 }
 
 namespace {

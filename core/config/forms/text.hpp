@@ -3,12 +3,34 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "processhub/result.hpp"
 
 namespace processhub::config {
+
+/// UTF-16 or UTF-32.
+struct WideEncoding {
+  std::size_t size = 0;  ///< bytes of a unit; 0: the text is not wide
+  bool big_endian = false;
+  std::size_t mark = 0;  ///< bytes of the byte order mark in front
+};
+/// Judges by the first four bytes.
+WideEncoding wide_encoding_of(std::string_view bytes);
+
+/// Does what decoded() does for a text that arrives in pieces. For one thread.
+class TextDecoder {
+ public:
+  /// The size of each piece but the last is a positive multiple of four.
+  std::string decode(std::string_view piece, bool is_last);
+
+ private:
+  std::optional<WideEncoding> wide_{};  ///< from the first piece on
+  std::string high_surrogate_{};        ///< at the end of the previous piece
+  bool after_return_ = false;           ///< the previous piece ended with \r
+};
 
 /// What a file holds as UTF-8, with \n at the ends of lines and without a byte order mark. Bytes in a code
 /// page stay as they are, for text_problem to find: which one it is cannot be known.
@@ -38,6 +60,11 @@ Quote quote_at(std::string_view text);
 
 /// A rule such as ===== below a title, or the fence around a block that was copied from a page.
 bool is_ornament(std::string_view line);
+
+/// Whether lists and objects are inside each other more than `levels` deep. Parsing keeps its own stack, but
+/// everything after it recurses. A parser callback could count the levels, but takes quadratic time for a
+/// list of objects.
+bool is_json_deeper_than(std::string_view json, int levels);
 
 // JSON as it comes out of a word processor, from a web page or from a hand that was quick.
 

@@ -111,23 +111,10 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return row.back();
 }
 
-/// Parsing keeps its own stack, but everything after it recurses. A parser callback could count the levels,
-/// but takes quadratic time for a list of objects.
-bool is_too_deep(std::string_view json) {
-  int depth = 0;
-  bool in_text = false;
-  for (std::size_t at = 0; at < json.size() && depth <= kMaxJsonDepth; ++at) {
-    const char c = json[at];
-    if (c == '"') in_text = !in_text;
-    if (in_text && c == '\\') ++at;
-    if (!in_text) depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
-  }
-  return depth > kMaxJsonDepth;
-}
-
 Result<std::string> json_to_msgpack(std::string_view text) {
   using nlohmann::json;
-  if (is_too_deep(text)) return {ErrorCode::invalid, "expected JSON of at most 64 levels"};
+  if (is_json_deeper_than(text, kMaxJsonDepth))
+    return {ErrorCode::invalid, "expected JSON of at most 64 levels"};
   try {
     return bytes_of(json::parse(text));
   } catch (const json::parse_error& e) {
@@ -194,8 +181,13 @@ Result<bool> parse_flag(std::string_view text) {
 }
 
 Result<std::string> parse_json_to_msgpack(std::string_view text) {
+  if (const auto wide = wide_encoding_of(text); wide.size > 0)  // the parser would end at its first zero
+    return {ErrorCode::invalid, "expected JSON in UTF-8, not in UTF-" + std::to_string(8 * wide.size)};
   auto as_it_stands = json_to_msgpack(text);
   if (as_it_stands) return as_it_stands;
+  if (!is_utf8(text))
+    return {ErrorCode::invalid,
+            "expected JSON in UTF-8; this is perhaps Windows-1252, Latin-1 or binary data"};
   auto tidied = json_to_msgpack(tidied_json(text));
   return tidied ? tidied : as_it_stands;
 }

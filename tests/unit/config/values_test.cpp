@@ -104,6 +104,12 @@ TEST_CASE(
 
 TEST_CASE("JSON becomes msgpack, and broken, trailing and bottomless JSON is refused") {
   CHECK(parse_json_to_msgpack(R"({"start": 5})").value() == "\x81\xa5start\x05");
+  const auto refusal = [](std::string_view text) { return parse_json_to_msgpack(text).error().message; };
+  using namespace std::string_view_literals;
+  for (const auto wide : {"\xFF\xFE{\0}\0"sv, "\0{\0}"sv, "1\0002\0"sv})
+    CHECK(refusal(wide) == "expected JSON in UTF-8, not in UTF-16");
+  CHECK(refusal("1\0\0\0"sv) == "expected JSON in UTF-8, not in UTF-32");
+  CHECK(refusal("\"caf\xE9\"").contains("Latin-1"));
   CHECK(parse_json_to_msgpack("[1, true]").value() == "\x92\x01\xc3");
   CHECK(parse_json_to_msgpack(R"("\u0023")").value() == "\xa1#");
   for (const char* bad : {"", "{", "{\"a\"", "{a: 1}", "1 2", "{\"a\": 1} x", "\"\xff\""}) {

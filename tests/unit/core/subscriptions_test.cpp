@@ -55,6 +55,8 @@ TEST_CASE("subscriptions: any text is one token, and reaches the entity of escap
     REQUIRE(receivers(all, "a." + part) == Texts{"last/" + escape_key(text)});
     REQUIRE(receivers(all, "b." + part + ".c") == Texts{"inner/" + escape_key(text)});
   }
+  CHECK(escape_key("\xc3\xa9 \xe9") == "%C3%A9%20%E9");  // as in tests/python/bad_bytes_test.py
+  CHECK(escape_key("\xed\xa0\x80") == "%ED%A0%80");
   CHECK(escape_topic_part("J. R. R.") == "J%2E%20R%2E%20R%2E");
   CHECK(receivers(all, "a.ada@example.org") == Texts{"last/ada@example.org"});
 }
@@ -73,6 +75,10 @@ TEST_CASE("subscriptions: a section has several messages, and is listed as it wa
 TEST_CASE("subscriptions: a wrong section is refused with its line") {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"topic = a..b\nmessage = m\nto = x", "text:3: topic: topic 'a..b' has an empty token"},
+      {"topic = a.x,b.x\nmessage = m\nto = x", "text:3: topic: expected one pattern, not 'a.x,b.x'"},
+      {"topic = a.x, b.x\nmessage = m\nto = x", "text:3: topic: expected one pattern"},
+      {"topic = sales.#\nmessage = m\nto = x", "text:3: topic: expected * for one token or > for the rest"},
+      {"topic = sales/+/eu\nmessage = m\nto = x", "text:3: topic: expected * for one token"},
       {"topic = a.x{key}\nmessage = m\nto = x", "text:3: topic: {key} must be a whole token"},
       {"topic = {key}.{key}\nmessage = m\nto = x", "text:3: topic: the only placeholder is {key}"},
       {"topic = a\nmessage = ph.stop\nto = x", "text:4: message: messages that begin with ph. are reserved"},

@@ -21,6 +21,15 @@ namespace {
 constexpr int kVersion = 1;
 constexpr const char* kMark = "processhub_recording";
 
+constexpr std::size_t kLongestLine = 64U << 20;
+
+/// Like std::getline, but it stops one byte beyond kLongestLine.
+bool read_bounded_line(std::istream& in, std::string& line) {
+  line.clear();
+  for (char c = 0; line.size() <= kLongestLine && in.get(c) && c != '\n';) line += c;
+  return in || !line.empty();
+}
+
 /// What is printed goes to another place, as long as it lives.
 class PrintInto {
  public:
@@ -164,8 +173,9 @@ Result<void> replay(std::istream& in, const std::string& name, const Filter& fil
   const auto wrong = [&](const std::string& why) {
     return Error{ErrorCode::invalid, name + ":" + std::to_string(number) + ": " + why};
   };
-  while (std::getline(in, line)) {
+  while (read_bounded_line(in, line)) {
     ++number;
+    if (line.size() > kLongestLine) return wrong("the line is longer than 64 MiB");
     const auto entry = Json::parse(line, nullptr, false);
     if (entry.is_discarded())
       return wrong(number == 1 ? "this is not a zmq-monitor recording" : "this is not valid JSON");

@@ -6,11 +6,11 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
 #include <functional>
 #include <iostream>
 
 #include "core/base/text/shown_text.hpp"
+#include "core/config/forms/text.hpp"
 #include "tools/hubctl/ask/child_inspection.hpp"
 #include "tools/hubctl/verbs/view_verbs.hpp"
 #include "tools/zmq-monitor/bus/flows_view.hpp"
@@ -162,9 +162,9 @@ Result<std::string> read_token(const std::string& path) {
   if (::stat(path.c_str(), &info) != 0) return bad(std::string(" cannot be opened: ") + std::strerror(errno));
   if ((info.st_mode & (S_IRWXG | S_IRWXO)) != 0)
     return bad(": users other than its owner can read or change it; chmod 600 " + shell_word(path));
-  std::ifstream file(path);
-  std::string token;
-  std::getline(file, token);
+  const auto text = config::read_text_file(path, 1U << 20);
+  if (!text) return bad(" cannot be read: " + text.error().message);
+  auto token = text->substr(0, text->find('\n'));
   token.erase(token.find_last_not_of(" \t\r") + 1);
   if (token.empty()) return bad(" has no token in its first line");
   return token;
