@@ -25,7 +25,9 @@ Result<Json> all_specs(const Command& command) {
   const auto specs = specs_of(command);
   if (!specs) return specs.error();
   auto all = Json::array();
+  auto copy = specs->next;  // as for the report of progress
   while (const auto one = specs->next()) all.push_back(*one);
+  CHECK(copy().value() == all.at(0));
   CHECK(all.size() == specs->count);
   return all;
 }
@@ -122,6 +124,7 @@ TEST_CASE("a mistake in a file is named by its line and key") {
       {"{\"id\":\"a\",\"type\":\"t\",\"max_seconds\":\"soon\"}", "max_seconds must be"},
       {"{\"id\":\"a b\",\"type\":\"t\"}", ":1: id 'a b'"},
       {"{\"id\":\"a\",\"type\":\"t\",\"restart\":\"often\"}", "permanent, transient or temporary"},
+      {"{\"id\":\"a\",\"type\":\"t\",\"args\":1e999}", ":1: expected JSON; a number is out of range"},
       {"\n", "no specs"},
   };
   for (const auto& [text, named] : mistakes) {

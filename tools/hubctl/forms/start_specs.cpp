@@ -6,6 +6,7 @@
 #include <iostream>
 #include <iterator>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 
 #include <processhub/child.hpp>
@@ -146,21 +147,27 @@ Result<std::optional<Json>> next_checked(JsonItems& items) {
   return std::optional(std::move((*item)->value));
 }
 
-/// The text is read twice: a slip in its last line starts nothing.
+/// The file is read twice, so that a mistake in its last line starts nothing.
 Result<Specs> specs_from_file(const std::string& path) {
-  auto read = read_all(path);
-  if (!read) return read.error();
-  const auto text = std::make_shared<const std::string>(std::move(*read));
-  const std::string name = path == "-" ? "standard input" : path;
-  JsonItems items(name, *text);
-  Specs specs{0, [text, items]() mutable { return *next_checked(items); }};
-  for (;; ++specs.count) {
+  auto file = InputFile::open(path);
+  if (!file) return file.error();
+  JsonItems items(std::move(*file));
+  std::size_t count = 0;
+  for (;; ++count) {
     const auto spec = next_checked(items);
     if (!spec) return spec.error();
     if (!*spec) break;
+    if (count == kMostChildren)
+      return {ErrorCode::invalid,
+              items.name() + ": there are more than " + std::to_string(kMostChildren) + " specs"};
   }
-  if (specs.count == 0) return {ErrorCode::invalid, name + ":1: there are no specs"};
-  return specs;
+  if (count == 0) return {ErrorCode::invalid, items.name() + ":1: there are no specs"};
+  items.rewind();
+  return Specs{count, [items]() mutable {
+                 auto spec = next_checked(items);
+                 if (!spec) throw std::runtime_error(spec.error().message);  // the file has changed
+                 return std::move(*spec);
+               }};
 }
 
 std::vector<std::string> split_at_commas(const std::string& text) {

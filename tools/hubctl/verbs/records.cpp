@@ -1,6 +1,7 @@
 // hubctl import and reset: they change what the store has.
 #include <algorithm>
 #include <chrono>
+#include <functional>
 
 #include "core/protocol/wire/spec_value.hpp"
 #include "tools/hubctl/forms/json_input.hpp"
@@ -38,18 +39,45 @@ Result<std::optional<JsonItem>> next_line(JsonItems& items) {
   return item;
 }
 
-/// All are read before the first is sent, so that a mistake in the last line changes nothing. Null: the file
-/// has more than plain children.
-Result<Json> children_in(JsonItems items, std::vector<std::string>& places) {
-  auto records = Json::array();
-  for (;;) {
+struct ImportContents {
+  std::size_t lines = 0;
+  bool only_plain_children = true;
+};
+
+/// All lines are read before the first is sent, so that a mistake in the last line changes nothing.
+Result<ImportContents> survey_import(JsonItems& items) {
+  for (ImportContents contents;; ++contents.lines) {
+    const auto item = next_line(items);
+    if (!item) return item.error();
+    if (!*item) return contents;
+    if (std::string_view(kind_of((*item)->value)) != "children" || (*item)->value.contains("tables"))
+      contents.only_plain_children = false;
+  }
+}
+
+/// The lines that go in one message.
+struct ImportPart {
+  Json lines = Json::array();
+  std::vector<std::string> places{};  ///< their files and lines
+};
+
+/// Reads the file from its begin, in parts of at most `most_lines`. A large line goes alone.
+Result<void> read_parts(JsonItems& items, std::size_t most_lines,
+                        const std::function<Result<void>(const ImportPart&)>& take) {
+  items.rewind();
+  ImportPart part;
+  for (std::size_t bytes = 0;;) {
     auto item = next_line(items);
     if (!item) return item.error();
-    if (!*item) return records;
-    if (std::string_view(kind_of((*item)->value)) != "children" || (*item)->value.contains("tables"))
-      return Json();
-    records.push_back(std::move((*item)->value));
-    places.push_back((*item)->where);
+    if (!*item) return part.lines.empty() ? Result<void>() : take(part);
+    const auto size = (*item)->value.dump().size();
+    if (!part.lines.empty() && (part.lines.size() == most_lines || bytes + size > kBytesAtOnce)) {
+      if (auto taken = take(std::exchange(part, {})); !taken) return taken;
+      bytes = 0;
+    }
+    bytes += size;
+    part.lines.push_back(std::move((*item)->value));
+    part.places.push_back(std::move((*item)->where));
   }
 }
 
@@ -63,34 +91,16 @@ Error error_at(const std::string& place, const Json& mistake) {
       place + ": " + why + (unknown ? ". If the class has dropped that field, add --unknown-fields" : "")};
 }
 
-/// Those from `at` on that go in one message. A large one goes alone.
-std::size_t end_of_part(const Json& records, std::size_t at) {
-  auto end = at;
-  for (std::size_t bytes = 0; end < std::min(at + kAtOnce, records.size()); ++end) {
-    bytes += records[end].dump().size();
-    if (bytes > kBytesAtOnce) break;
-  }
-  return std::max(end, at + 1);
-}
-
-Json part_of(const Json& records, std::size_t at, std::size_t end) {
-  return std::vector<Json>(records.begin() + static_cast<std::ptrdiff_t>(at),
-                           records.begin() + static_cast<std::ptrdiff_t>(end));
-}
-
-/// The node reads all records as it would for the import. `places`: their files and lines.
-Result<void> check_records(Client& client, const Json& records, const std::vector<std::string>& places,
-                           const Command& command) {
-  for (std::size_t at = 0, end = 0; at < records.size(); at = end) {
-    end = end_of_part(records, at);
-    const Json part{{"children", part_of(records, at, end)},
-                    {"unknown_fields", command.has("unknown-fields")}};
-    const auto mistake = ask(client, {"check-import", part, true}, command.timeout);
+/// The node reads all records as it would for the import.
+Result<void> check_records(Client& client, JsonItems& items, const Command& command) {
+  return read_parts(items, kAtOnce, [&](const ImportPart& part) -> Result<void> {
+    const Json arguments{{"children", part.lines}, {"unknown_fields", command.has("unknown-fields")}};
+    const auto mistake = ask(client, {"check-import", arguments, true}, command.timeout);
     if (!mistake && mistake.error().message.starts_with("there is no verb")) return {};  // release 0.1
     if (!mistake) return mistake.error();
-    if (!mistake->is_null()) return error_at(places.at(at + mistake->value("index", 0U)), *mistake);
-  }
-  return {};
+    if (!mistake->is_null()) return error_at(part.places.at(mistake->value("index", 0U)), *mistake);
+    return {};
+  });
 }
 
 /// What became of each. It is no error that some ids are taken.
@@ -119,25 +129,18 @@ class WholeImport {
  public:
   WholeImport(Client& client, const Command& command) : client_(client), command_(command) {}
 
-  Result<Json> run(JsonItems items, const Progress& progress) {
+  Result<Json> run(JsonItems& items, const Progress& progress) {
     Json out{{"children", Json::array()}, {"entities", 0}, {"entries", 0}, {"messages", 0}};
-    for (;;) {
-      auto item = next_line(items);
-      if (!item) return item.error();
-      if (!*item) break;
-      auto& count = out[kind_of((*item)->value)];
-      count.is_array() ? count.push_back({{"id", (*item)->value["id"]}})
-                       : static_cast<void>(count = count.is_null() ? 1 : count.get<std::uint64_t>() + 1);
-      const auto size = (*item)->value.dump().size();
-      if (!lines_.empty() && bytes_ + size > kBytesAtOnce) {
-        if (auto sent = send_part(); !sent) return sent.error();
-        progress(0, std::to_string(sent_) + " lines");
+    const auto read = read_parts(items, SIZE_MAX, [&](const ImportPart& part) {
+      for (const auto& line : part.lines) {
+        auto& count = out[kind_of(line)];
+        count.is_array() ? count.push_back({{"id", line["id"]}})
+                         : static_cast<void>(count = count.is_null() ? 1 : count.get<std::uint64_t>() + 1);
       }
-      bytes_ += size;
-      lines_.push_back(std::move((*item)->value));
-      places_.push_back((*item)->where);
-    }
-    if (auto sent = send_part(); !sent) return sent.error();
+      if (sent_ > 0) progress(0, std::to_string(sent_) + " lines");
+      return send(part);
+    });
+    if (!read) return read.error();
     const auto patience = command_.timeout_given ? command_.timeout : std::chrono::hours(1);
     const auto stored = ask(client_, {"import-all", arguments({{"lines", sent_}}), true}, patience);
     if (!stored) return stored.error();
@@ -152,45 +155,42 @@ class WholeImport {
     return more;
   }
 
-  Result<void> send_part() {
-    const auto part = arguments({{"first", sent_}, {"lines", std::exchange(lines_, Json::array())}});
-    const auto mistake = ask(client_, {"import-part", part, true}, command_.timeout);
+  Result<void> send(const ImportPart& part) {
+    const auto mistake =
+        ask(client_, {"import-part", arguments({{"first", sent_}, {"lines", part.lines}}), true},
+            command_.timeout);
     if (!mistake) return mistake.error();
-    if (!mistake->is_null()) return error_at(places_.at(mistake->value("index", 0U)), *mistake);
-    sent_ += std::exchange(places_, {}).size();
-    bytes_ = 0;
+    if (!mistake->is_null()) return error_at(part.places.at(mistake->value("index", 0U)), *mistake);
+    sent_ += part.lines.size();
     return {};
   }
 
   Client& client_;
   const Command& command_;
   const std::uint64_t name_ = static_cast<std::uint64_t>(wall_us());
-  Json lines_ = Json::array();
-  std::vector<std::string> places_{};
-  std::size_t bytes_ = 0;
   std::uint64_t sent_ = 0;
 };
 
-Result<Json> import_children(Client& client, const Json& records, const std::vector<std::string>& places,
-                             const Command& command, const Progress& progress) {
-  if (auto good = check_records(client, records, places, command); !good) return good.error();
+Result<Json> import_children(Client& client, JsonItems& items, std::size_t count, const Command& command,
+                             const Progress& progress) {
+  if (auto good = check_records(client, items, command); !good) return good.error();
   Json out{{"children", Json::array()}};
-  for (std::size_t at = 0, end = 0; at < records.size(); at = end) {
-    end = end_of_part(records, at);
-    const auto part = import_some(client, part_of(records, at, end), command.timeout);
-    if (!part && at == 0) return part.error();
-    if (!part) {  // it is told how far it came
-      out.update({{"code", to_string(part.error().code)}, {"error", part.error().message}});
-      return out;
+  std::size_t sent = 0;
+  const auto done = read_parts(items, kAtOnce, [&](const ImportPart& part) -> Result<void> {
+    const auto answer = import_some(client, part.lines, command.timeout);
+    if (!answer) return answer.error();
+    for (const auto& child : answer->value("children", Json::array())) out["children"].push_back(child);
+    if (answer->contains("code") && !out.contains("code")) {
+      out["code"] = (*answer)["code"];
+      out["error"] = (*answer)["error"];
     }
-    for (const auto& child : part->value("children", Json::array())) out["children"].push_back(child);
-    if (part->contains("code") && !out.contains("code")) {
-      out["code"] = (*part)["code"];
-      out["error"] = (*part)["error"];
-    }
-    progress(static_cast<double>(end) / static_cast<double>(records.size()),
-             std::to_string(end) + " children");
-  }
+    sent += part.lines.size();
+    progress(static_cast<double>(sent) / static_cast<double>(count), std::to_string(sent) + " children");
+    return {};
+  });
+  if (!done && sent == 0) return done.error();
+  if (!done)  // the answer shows how far the import came
+    out.update({{"code", to_string(done.error().code)}, {"error", done.error().message}});
   return out;
 }
 
@@ -242,20 +242,18 @@ Result<void> await_end_of_old_worker(Client& client, const std::string& id,
 }  // namespace
 
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress) {
-  const auto path = command.words.empty() ? "-" : command.words[0];
-  const auto text = read_all(path);
-  if (!text) return text.error();
-  const JsonItems items(path == "-" ? "standard input" : path, *text);
-  std::vector<std::string> places;
-  const auto records = children_in(items, places);
-  if (!records) return records.error();
-  if (records->is_array() && records->empty())
-    return Error{ErrorCode::invalid, path + ": there are no records"};
+  auto file = InputFile::open(command.words.empty() ? "-" : command.words[0]);
+  if (!file) return file.error();
+  JsonItems items(std::move(*file));
+  const auto contents = survey_import(items);
+  if (!contents) return contents.error();
+  if (contents->lines == 0) return Error{ErrorCode::invalid, items.name() + ": there are no records"};
   auto client = connect_to(options.endpoints, command.timeout, options.security, true);
   if (!client) return client.error();
-  auto out = records->is_null() ? WholeImport(*client, command).run(items, progress)
-                                : import_children(*client, *records, places, command, progress);
-  if (!out || (out->contains("code") && out->at("children").size() < places.size())) return out;
+  auto out = contents->only_plain_children
+                 ? import_children(*client, items, contents->lines, command, progress)
+                 : WholeImport(*client, command).run(items, progress);
+  if (!out || (out->contains("code") && out->at("children").size() < contents->lines)) return out;
   const auto is_in = [](const Json& child) { return !child.contains("code"); };
   const auto& children = out->at("children");
   // Nodes learn of rows in their order.
