@@ -5,6 +5,7 @@
 #include <array>
 #include <bit>
 
+#include "core/api/msgpack_reader.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 #include "processhub/message.hpp"
@@ -19,7 +20,10 @@ std::uint64_t hash_of_pair(std::uint64_t first, std::uint64_t second) {
   return hash64({bytes.data(), bytes.size()});
 }
 
-std::uint64_t hash_of_value(const msgpack::object& value) {
+/// Of the reader's next value. It builds no objects, because a body may have millions of values.
+std::uint64_t hash_of_value(MsgpackReader& reader, std::size_t depth) {
+  msgpack::object value;
+  reader.next(value);
   const auto& via = value.via;
   std::uint64_t parts = 0;
   switch (value.type) {
@@ -41,18 +45,26 @@ std::uint64_t hash_of_value(const msgpack::object& value) {
     case msgpack::type::EXT:
       return hash_of_pair('e', hash64({via.ext.ptr, via.ext.size + std::size_t{1}}));  // with its type
     case msgpack::type::ARRAY:
-      for (const auto& element : via.array) parts = hash_of_pair(parts, hash_of_value(element));
+      MsgpackReader::check_depth(depth);
+      for (auto left = via.array.size; left > 0; --left)
+        parts = hash_of_pair(parts, hash_of_value(reader, depth + 1));
       return hash_of_pair('a', parts);
     case msgpack::type::MAP:
-      for (const auto& [key, element] : via.map)
-        parts += hash_of_pair(hash_of_value(key), hash_of_value(element));
+      MsgpackReader::check_depth(depth);
+      for (auto left = via.map.size; left > 0; --left) {
+        const auto key = hash_of_value(reader, depth + 1);
+        parts += hash_of_pair(key, hash_of_value(reader, depth + 1));
+      }
       return hash_of_pair('m', parts);
   }
   return hash_of_pair('n', 0);
 }
 
 std::uint64_t hash_of_body(std::string_view body) try {
-  return hash_of_value(detail::Unpacked(body).get());
+  MsgpackReader reader(body);
+  const auto hash = hash_of_value(reader, 0);
+  reader.expect_end();
+  return hash;
 } catch (const std::exception&) {  // a raw handler takes any bytes
   return hash64(body);
 }

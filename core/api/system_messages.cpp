@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/api/stray_values.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub {
@@ -32,6 +33,7 @@ std::optional<Error> authorize(const Principal& who, MessageVerb verb, std::stri
   const std::span ids(&to, verb <= MessageVerb::send ? 1 : 0);
   if (const auto& system = traits_of(kind_of_message(message)); system.kind != MessageKind::user) {
     if (!system.right || verb != MessageVerb::call) return reserved_message(message);
+    if (const auto fits = check_library_body(message, body); !fits) return fits.error();
     // A query is restricted to the ids that its caller reaches.
     if (system.kind == MessageKind::find) return refusal(who, *system.right, system.action);
     if (system.kind == MessageKind::publish) {

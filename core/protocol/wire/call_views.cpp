@@ -3,6 +3,7 @@
 #include <array>
 #include <memory>
 
+#include "core/api/stray_values.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/hex.hpp"
 #include "core/protocol/wire/messages.hpp"
@@ -163,6 +164,7 @@ Bytes extension_bytes(const CallerInfo* caller, const Trace* trace) {
 
 void open_envelope(ChildMessage& message) {
   if (message.key || message.kind() != MessageKind::keyed) return;
+  if (!check_library_body(message.message, message.body)) return;
   const auto envelope = decode<KeyedEnvelope>(message.body);
   if (!envelope) return;
   message.key = make_key(envelope->key, envelope->caller);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/api/stray_values.hpp"
 #include "core/api/system_messages.hpp"
 #include "core/base/clock.hpp"
 #include "processhub/message.hpp"
@@ -41,6 +42,7 @@ Tap::Entry entry_of(const protocol::Tapped& what) {
 std::optional<protocol::Tapped> for_users(protocol::Tapped what, SendEnvelope& envelope) {
   if (what.is_sent) what.kind = "send";
   if (what.message == kSendMessage && what.hop != protocol::Hop::handled) {
+    if (!check_library_body(what.message, what.body)) return std::nullopt;
     auto opened = decode<SendEnvelope>(what.body);
     if (!opened) return std::nullopt;
     envelope = std::move(*opened);

@@ -90,6 +90,11 @@ Error of_large_message() {
   return by_body;
 }
 
+Error of_stray_values() {
+  const auto nils = encode(std::vector<std::optional<int>>(1U << 20));
+  return error_of(Served().client->call_raw("note", "ph.send", nils).get());
+}
+
 Error of_large_state() {
   const TemporaryDirectory folder;
   auto options = config();
@@ -127,6 +132,7 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
          return started(hub, spec);
        }},
       {"message between two programs, with its name", [](Hub&) { return of_large_message(); }},
+      {"values in a message or request that fit no field", [](Hub&) { return of_stray_values(); }},
       {"event to all nodes",
        [](Hub& hub) { return error_of(hub.dispatch("e", text((64U << 20) + 1), Scope::global)); }},
       {"state of a durable child", [](Hub&) { return of_large_state(); }},
@@ -154,6 +160,14 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
       {"key or section in it", [](Hub&) { return of_file(text(1001) + " = 1"); }},
       {"`count` of a section `[children.X]`",
        [](Hub&) { return of_file("[children.x]\ntype = counter\ncount = 1000001"); }},
+      {"children of a node's file, together",
+       [](Hub&) {
+         const auto section = [](char name) {
+           return std::string("[children.") + name + "]\ntype = counter\ncount = 1000000\n";
+         };
+         CHECK(of_file(section('a') + section('b') + section('c')).message.contains(":7: [children.c]: "));
+         return of_file("[children.x]\ntype = counter\ncount = 100000\nargs = \"" + text(100'000) + "\"");
+       }},
       {"lists and maps inside each other, in JSON",
        [](Hub&) {
          return of_file("[child.x]\ntype = counter\nargs = " + std::string(65, '[') + std::string(65, ']'));
