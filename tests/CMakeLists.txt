@@ -154,7 +154,7 @@ set_tests_properties(${python_tests} python/tally_example PROPERTIES LABELS pyth
 
 if(TARGET hubd AND TARGET plugin_chat)
   foreach(name IN ITEMS chat handlers stored_work keys views backup restore insight security connections proxy users
-          python_gateway traces workflows first_hour subscriptions file_modes releases bursts)
+          python_gateway traces workflows first_hour subscriptions file_modes releases bad_input bursts)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
     set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 PROCESSORS 2 SKIP_REGULAR_EXPRESSION "OK \\(skipped"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/error_text.hpp"
+#include "core/api/stray_values.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/worker/builtin_handlers.hpp"
@@ -345,6 +346,9 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
   if (handler == nullptr) handler = builtin_handler(*cell_, message);
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
+  if (handler != nullptr && message.content().size() > kMostStrayValues) [[unlikely]]
+    if (const auto fits = check_message_body(*handler, message.content()); !fits)
+      return engine_.discard(cell_->id(), message, fits.error()), true;
   const bool is_call = !message.shared && wants_answer(message);
   if (cell_->durable() != nullptr) {
     if (message.kind() == MessageKind::answer)

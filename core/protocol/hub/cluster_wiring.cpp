@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/api/stray_values.hpp"
 #include "core/protocol/cluster_options.hpp"
 #include "core/protocol/hub/reports.hpp"
 
@@ -127,6 +128,10 @@ Result<void> ClusterWiring::take_crash_report(const Principal& who, std::string_
 }
 
 void ClusterWiring::on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) {
+  if (const auto fits = check_request_arguments(*who, request.verb, request.args); !fits) {
+    hub_.links.clients().send(client, reply_to(request, fits));
+    return;
+  }
   if (request.verb == kCrashedVerb) {
     hub_.links.clients().send(client, reply_to(request, take_crash_report(*who, request.args)));
     return;
