@@ -112,9 +112,9 @@ Form Connection::parse_form(std::string_view body) const {
 void Connection::suspend() const { mhd().MHD_suspend_connection(handle_); }
 
 void Connection::resume() const {
-  auto* const loop = loop_;  // the request may be complete, and this object gone, right after the resume
+  auto* const shard = shard_;  // the request may be complete, and this object gone, right after the resume
   mhd().MHD_resume_connection(handle_);
-  if (loop != nullptr) loop->wake();
+  if (shard != nullptr) shard->wake();
 }
 
 Outgoing::Outgoing(MHD_Response* handle) : handle_(handle, mhd().MHD_destroy_response) {

@@ -16,7 +16,7 @@ struct MHD_Response;
 
 namespace processhub::http {
 
-class EpollLoop;
+class EpollShard;
 
 /// A header, or a parameter of the query.
 struct Field {
@@ -26,8 +26,8 @@ struct Field {
 
 class Connection {
  public:
-  /// `loop`: null if a thread of the library serves it.
-  Connection(MHD_Connection* handle, EpollLoop* loop) : handle_(handle), loop_(loop) {}
+  /// `shard`: null if a thread of the library serves it.
+  Connection(MHD_Connection* handle, EpollShard* shard) : handle_(handle), shard_(shard) {}
 
   int socket() const;
   /// The client's address, without the port.
@@ -52,7 +52,7 @@ class Connection {
  private:
   friend class Outgoing;
   MHD_Connection* handle_;
-  EpollLoop* loop_;
+  EpollShard* shard_;
 };
 
 class Outgoing {

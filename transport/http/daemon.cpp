@@ -56,8 +56,8 @@ struct Daemon::Callbacks {
   /// Returns the context of the request.
   static void* on_target(void* daemon, const char* target, MHD_Connection* handle) try {
     auto& self = *static_cast<Daemon*>(daemon);
-    return new Progress{
-        self.service_.create(Connection(handle, self.loop_.get()), target != nullptr ? target : "")};
+    const Connection connection(handle, self.loop_ ? self.loop_->running() : nullptr);
+    return new Progress{self.service_.create(connection, target != nullptr ? target : "")};
   } catch (const std::exception&) {
     return nullptr;
   }
@@ -113,7 +113,16 @@ struct Daemon::Callbacks {
 };
 
 Daemon::Daemon(Service& service, Threads threads, std::size_t largest_body, Tls tls)
-    : service_(service), largest_body_(largest_body), tls_(std::move(tls)) {
+    : service_(service), largest_body_(largest_body), tls_(std::move(tls)), handle_(start_library(threads)) {
+  try {
+    if (is_running() && uses_epoll(threads, !tls_.certificate.empty()))
+      loop_ = std::make_unique<EpollLoop>(handle_, [this, threads] { return start_library(threads); });
+  } catch (const std::system_error&) {
+    stop();
+  }
+}
+
+MHD_Daemon* Daemon::start_library(Threads threads) {
   const bool has_tls = !tls_.certificate.empty();
   std::vector<MHD_OptionItem> options;
   if (has_tls) {
@@ -128,18 +137,13 @@ Daemon::Daemon(Service& service, Threads threads, std::size_t largest_body, Tls 
 #endif
   options.push_back({MHD_OPTION_END, 0, nullptr});
   const unsigned limit = threads == Threads::per_connection ? kMostThreads : ~0U;
-  handle_ = mhd().MHD_start_daemon(flags_for(threads, has_tls), 0, nullptr, nullptr, Callbacks::on_input,
-                                   this, MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
-                                   MHD_OPTION_URI_LOG_CALLBACK, Callbacks::on_target, this,             //
-                                   MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,          //
-                                   MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                      //
-                                   MHD_OPTION_CONNECTION_LIMIT, limit,                                  //
-                                   MHD_OPTION_ARRAY, options.data(), MHD_OPTION_END);
-  try {
-    if (is_running() && uses_epoll(threads, has_tls)) loop_ = std::make_unique<EpollLoop>(handle_);
-  } catch (const std::system_error&) {
-    stop();
-  }
+  return mhd().MHD_start_daemon(flags_for(threads, has_tls), 0, nullptr, nullptr, Callbacks::on_input, this,
+                                MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
+                                MHD_OPTION_URI_LOG_CALLBACK, Callbacks::on_target, this,       //
+                                MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,    //
+                                MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                //
+                                MHD_OPTION_CONNECTION_LIMIT, limit,                            //
+                                MHD_OPTION_ARRAY, options.data(), MHD_OPTION_END);
 }
 
 Daemon::~Daemon() { stop(); }

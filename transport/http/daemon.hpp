@@ -12,7 +12,11 @@
 #include "transport/http/request_target.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 
+struct MHD_Daemon;
+
 namespace processhub::http {
+
+class EpollLoop;
 
 /// A request. Its connection and `method` are valid until Service::on_complete().
 struct Incoming {
@@ -74,6 +78,9 @@ class Daemon {
 
  private:
   struct Callbacks;
+
+  /// Null: it has failed.
+  MHD_Daemon* start_library(Threads threads);
 
   Service& service_;
   const std::size_t largest_body_;

@@ -1,5 +1,6 @@
 """Connections of the gateway while clients leave, tokens and certificates change, and the node stops."""
 
+import contextlib
 import http.client
 import re
 import signal
@@ -65,6 +66,29 @@ class ConnectionsTest(OrdersTest):
             for connection in pool[:count]:
                 with connection.getresponse() as response:
                     self.assertEqual((response.status, bool(response.read())), (404, True), count)
+
+    def test_many_streams_are_spread_over_small_daemons(self):
+        """A daemon of libmicrohttpd visits all of its waiting connections to resume one of them."""
+        self.start_orders(plugin('chat'))
+        node = self.processes['a']
+
+        def epolls():
+            count = 0
+            for descriptor in Path(f'/proc/{node.pid}/fd').iterdir():
+                with contextlib.suppress(FileNotFoundError):
+                    count += descriptor.readlink().name == 'anon_inode:[eventpoll]'
+            return count
+
+        before = epolls()
+        streams = [self.subscribe(self.connect()) for _ in range(2 * 256 + 1)]
+        self.assertEqual(epolls() - before, 2)
+        self.post('a', 'call/room/lobby/say', {'key': '1', 'name': 'ada', 'text': 'hello'})
+        for stream in streams:
+            self.assertTrue(any(line.startswith(b'data: {"body') for line in stream))
+        node.terminate()
+        for stream in streams:
+            stream.read()
+        self.assertEqual(node.wait(20), 0)
 
     def test_head_and_the_headers_of_browsers(self):
         self.start_orders()
