@@ -8,7 +8,7 @@ void ChildWatch::add(std::uint64_t serial, MonitorId monitor, std::string_view i
   watchers_[key].ids.insert(std::string(id));
   count_ = watchers_.size();  // from here on the loop reports changes; what it changed before is seen now
   auto news = news_of(std::string(id), registry_.lookup(std::string(id)));
-  watched_[std::string(id)][key] = news;
+  watched_[std::string(id)][key] = {news};
   deliver_(serial, monitor, std::move(news));
 }
 
@@ -23,7 +23,7 @@ void ChildWatch::add_family(std::uint64_t serial, MonitorId monitor, std::string
     const auto& id = child.spec.id;
     auto news = news_of(id, child);
     watcher.ids.insert(id);
-    watched_[id][key] = news;
+    watched_[id][key] = {news, true};
     deliver_(serial, monitor, std::move(news));
   }
 }
@@ -52,21 +52,25 @@ void ChildWatch::remove(std::uint64_t serial, MonitorId monitor) {
 
 void ChildWatch::changed(const std::string& id) {
   const LockGuard lock(mutex_);
-  if (families_.empty() && !watched_.contains(id)) return;
+  auto watched = watched_.find(id);
+  if (families_.empty() && watched == watched_.end()) return;
   const auto child = registry_.lookup(id);
   const auto news = news_of(id, child);
   const auto family = child ? families_.find(child->spec.parent) : families_.end();
   if (family != families_.end()) {
-    for (const auto& key : family->second)
-      if (watchers_[key].ids.insert(id).second) watched_[id][key].id = id;  // as one that was gone until now
+    watched = watched_.try_emplace(id).first;
+    for (const auto& key : family->second) {
+      if (watched->second.contains(key)) continue;
+      watched->second[key] = {news_of(id, std::nullopt), true};  // as one that was gone until now
+      watchers_[key].ids.insert(id);
+    }
   }
-  const auto watched = watched_.find(id);
   if (watched == watched_.end()) return;
   std::vector<Key> over;
-  for (auto& [key, told] : watched->second) {
-    if (!child && !watchers_[key].parent.empty()) over.push_back(key);
-    if (told == news) continue;
-    told = news;
+  for (auto& [key, watch] : watched->second) {
+    if (!child && watch.is_of_family) over.push_back(key);
+    if (watch.last == news) continue;
+    watch.last = news;
     deliver_(key.first, key.second, news);
   }
   for (const auto& key : over) {

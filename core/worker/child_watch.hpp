@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/containers.hpp"
 #include "core/base/mutex.hpp"
 #include "processhub/worker_context.hpp"
 
@@ -44,16 +45,21 @@ class ChildWatch {
   using Key = std::pair<std::uint64_t, MonitorId>;
   struct Watcher {
     std::string parent{};  ///< empty: of one child
-    std::set<std::string> ids{};
+    HashSet<std::string> ids{};
+  };
+  /// What one monitor knows of one child.
+  struct Watch {
+    ChildNews last{};
+    bool is_of_family = false;  ///< it ends with the child
   };
   void drop(const Key& key, const std::string& id) PH_REQUIRES(mutex_);
 
   const Registry registry_;
   const Deliver deliver_;
   Mutex mutex_{};
-  /// By id, with the last notification.
-  std::map<std::string, std::map<Key, ChildNews>, std::less<>> watched_ PH_GUARDED_BY(mutex_){};
-  std::map<std::string, std::set<Key>, std::less<>> families_ PH_GUARDED_BY(mutex_){};  ///< by parent
+  // Hash tables, because the loop searches them for each change of the registry.
+  HashMap<std::string, std::map<Key, Watch>> watched_ PH_GUARDED_BY(mutex_){};  ///< by id
+  HashMap<std::string, std::set<Key>> families_ PH_GUARDED_BY(mutex_){};        ///< by parent
   std::map<Key, Watcher> watchers_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::size_t> count_{0};
 };
