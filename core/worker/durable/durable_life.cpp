@@ -177,9 +177,9 @@ void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
   const auto present = clears ? Bytes() : to_save(state);
   const auto last_table = transactions_ ? transactions_->end_save(clears) : std::nullopt;
   auto changes = last_table ? transactions_->take_changes() : store::Changes();
-  changes.record = std::make_shared<const Bytes>(encode_record(
-      present, memory, reminders.book().all(), messages.seen.lives(), messages.seen.publishers(),
-      ended_child_, last_table, last_table ? transactions_->view_shape() : 0));
+  changes.record = std::make_shared<const Bytes>(
+      encode_record(present, memory, reminders.book(), messages.seen.lives(), messages.seen.publishers(),
+                    ended_child_, last_table, last_table ? transactions_->view_shape() : 0));
   if (saves.is_entity()) {
     changes.next_reminder = reminders.book().earliest();
     changes.empty = clears;

@@ -38,9 +38,9 @@ void FailureRecord::amend(Record record) {
   for (const auto& key : failures_.reminders)
     was_retry_ = book.fail(key, saves_.now, failures_.why) > 1 || was_retry_;
   if ((!failures_.keys.empty() || failures_.answered) && !record.last_table) record.last_table = 0;
-  auto bytes = std::make_shared<const Bytes>(encode_record(record.state, memory, book.all(), record.lives,
-                                                           record.publishers, record.ended, record.last_table,
-                                                           record.view_shape));
+  auto bytes =
+      std::make_shared<const Bytes>(encode_record(record.state, memory, book, record.lives, record.publishers,
+                                                  record.ended, record.last_table, record.view_shape));
   store::Changes changes{std::move(bytes), book.earliest(), record.ended, memory.newest()};
   changes.keys = std::move(failures_.keys);
   if (const auto& answered = failures_.answered) {

@@ -2,6 +2,7 @@
 
 #include "core/base/hash.hpp"
 #include "core/worker/durable/call_memory.hpp"
+#include "core/worker/durable/reminder_book.hpp"
 
 namespace processhub::runtime {
 namespace {
@@ -12,11 +13,6 @@ constexpr std::size_t kWithPublishers = kChecked + 2;  // these have a checksum 
 constexpr std::size_t kWithEnd = kWithPublishers + 2;  // and so has that
 constexpr std::size_t kTransactional = kWithEnd + 2;
 constexpr std::size_t kWithView = kTransactional + 2;
-
-void put_reminder(protocol::Writer& w, const Reminder& one) {
-  if (one.id != 0) return put(w, one);
-  protocol::detail::put_fields(w, one.name, one.due, one.message, one.body, one.failures);
-}
 
 /// `put_members` writes the first fields of Record. Neither store notices a byte that has changed on the
 /// disk.
@@ -51,6 +47,11 @@ Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publish
 
 }  // namespace
 
+void put_reminder(protocol::Writer& w, const Reminder& one) {
+  if (one.id != 0) return put(w, one);
+  protocol::detail::put_fields(w, one.name, one.due, one.message, one.body, one.failures);
+}
+
 Bytes encode_record(const Record& record) {
   return with_checksum(record.state.size(), record.publishers, record.ended, record.last_table,
                        record.view_shape, [&](protocol::Writer& w) {
@@ -63,16 +64,15 @@ Bytes encode_record(const Record& record) {
                        });
 }
 
-Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
+Bytes encode_record(const Bytes& state, const CallMemory& calls, const ReminderBook& reminders,
                     const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
                     bool ended, std::optional<std::uint32_t> last_table, std::uint64_t view_shape) {
   constexpr std::size_t kAllElse = 128;  // mostly
-  return with_checksum(state.size() + calls.encoded_size() + kAllElse, publishers, ended, last_table,
-                       view_shape, [&](protocol::Writer& w) {
+  return with_checksum(state.size() + calls.encoded_size() + reminders.encoded_size() + kAllElse, publishers,
+                       ended, last_table, view_shape, [&](protocol::Writer& w) {
                          put(w, state);
                          calls.put(w);
-                         w.array(reminders.size());
-                         for (const auto& [name, reminder] : reminders) put_reminder(w, reminder);
+                         reminders.put(w);
                          put(w, lives);
                        });
 }

@@ -74,10 +74,13 @@ struct Record {
 
 using Reminders = std::map<std::string, Reminder>;  ///< by name
 class CallMemory;
+class ReminderBook;
+
+void put_reminder(protocol::Writer& w, const Reminder& one);
 
 Bytes encode_record(const Record& record);
 /// The same of its parts, which stay where they are.
-Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
+Bytes encode_record(const Bytes& state, const CallMemory& calls, const ReminderBook& reminders,
                     const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
                     bool ended, std::optional<std::uint32_t> last_table = {}, std::uint64_t view_shape = 0);
 /// Nothing: these are no such bytes, or not those that were written.

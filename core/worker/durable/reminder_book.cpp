@@ -22,6 +22,11 @@ ReminderBook::Key key_of(const Reminder& reminder) {
   return {reminder.due, name.starts_with(kRunning) ? name.substr(name.find('/', kRunning.size()) + 1) : name};
 }
 
+void put_all(protocol::Writer& w, const Reminders& all) {
+  w.array(all.size());
+  for (const auto& [name, reminder] : all) put_reminder(w, reminder);
+}
+
 }  // namespace
 
 bool ReminderBook::is_reserved(std::string_view name) { return name.starts_with(kRunning); }
@@ -39,36 +44,72 @@ void ReminderBook::load(std::vector<Reminder> stored) {
 ReminderBook::Key ReminderBook::set(Reminder reminder) {
   auto key = key_of(reminder);
   const bool is_private = reminder.name == private_name(key);
-  if (!is_private) all_.erase(reminder.name);
+  if (!is_private) forget(reminder.name);
   while (find(key) != nullptr) ++key.first;
   reminder.due = key.first;
   if (is_private) reminder.name = private_name(key);
-  auto name = reminder.name;
-  all_.emplace(std::move(name), std::move(reminder));
+  insert(std::move(reminder));
+  waiting_.insert(attempt_of(key));
   return key;
 }
 
-bool ReminderBook::is_running(const Reminder& reminder) const {
-  return !running_.empty() && reminder.name.starts_with(kRunning) && running_.contains(key_of(reminder));
+void ReminderBook::insert(Reminder reminder) {
+  encoded_.clear();
+  auto name = reminder.name;
+  all_.emplace(std::move(name), std::move(reminder));
+}
+
+bool ReminderBook::forget(const std::string& name) {
+  const auto found = all_.find(name);
+  if (found == all_.end()) return false;
+  remove(found);
+  return true;
+}
+
+Reminder ReminderBook::remove(Reminders::const_iterator at) {
+  encoded_.clear();
+  auto key = key_of(at->second);
+  if (running_.erase(key) == 0) waiting_.erase(attempt_of(std::move(key)));
+  return std::move(all_.extract(at).mapped());
+}
+
+/// Null for a small book, which is not worth a second copy.
+const Bytes* ReminderBook::encoded() const {
+  constexpr std::size_t kMany = 64;
+  if (all_.size() < kMany) {
+    Bytes().swap(encoded_);
+    return nullptr;
+  }
+  if (protocol::Writer w(encoded_); encoded_.empty()) put_all(w, all_);
+  return &encoded_;
+}
+
+std::size_t ReminderBook::encoded_size() const {
+  const auto* bytes = encoded();
+  return bytes != nullptr ? bytes->size() : 0;
+}
+
+void ReminderBook::put(protocol::Writer& w) const {
+  const auto* bytes = encoded();
+  bytes != nullptr ? w.raw(*bytes) : put_all(w, all_);
 }
 
 std::optional<std::uint64_t> ReminderBook::next() const {
-  std::optional<std::uint64_t> first;
-  for (const auto& [name, reminder] : all_)
-    if (!is_running(reminder)) first = std::min(first.value_or(UINT64_MAX), next_attempt(reminder));
-  return first;
+  return waiting_.empty() ? std::nullopt : std::optional(waiting_.begin()->first);
 }
 
 std::uint64_t ReminderBook::earliest() const {
-  const auto first =
-      std::ranges::min_element(all_, {}, [this](const auto& one) { return next_attempt(one.second); });
-  return first != all_.end() ? std::max<std::uint64_t>(next_attempt(first->second), 1) : 0;
+  if (all_.empty()) return 0;
+  const auto running = running_.empty() ? UINT64_MAX : running_.begin()->first;
+  return std::max<std::uint64_t>(std::min(next().value_or(UINT64_MAX), running), 1);
 }
 
-std::vector<ReminderBook::Key> ReminderBook::due(std::uint64_t now) const {
+std::vector<ReminderBook::Key> ReminderBook::due(std::uint64_t now, std::size_t most) const {
   std::vector<Key> keys;
-  for (const auto& [name, reminder] : all_)
-    if (next_attempt(reminder) <= now && !is_running(reminder)) keys.push_back(key_of(reminder));
+  for (const auto& [time, key] : waiting_) {
+    if (time > now || keys.size() == most) break;
+    keys.push_back(key);
+  }
   std::ranges::sort(keys);
   return keys;
 }
@@ -80,11 +121,10 @@ const Reminder* ReminderBook::find(const Key& key) const {
 }
 
 std::optional<Reminder> ReminderBook::take(const Key& key) {
-  running_.erase(key);
-  skipped_until_.erase(key);
   const auto* found = find(key);
-  if (found == nullptr) return std::nullopt;
-  return std::move(all_.extract(all_.find(found->name)).mapped());
+  auto taken = found != nullptr ? std::optional(remove(all_.find(found->name))) : std::nullopt;
+  skipped_until_.erase(key);
+  return taken;
 }
 
 /// Under its own name, by which the worker can cancel it, unless a successor has that.
@@ -96,7 +136,7 @@ void ReminderBook::put_back(Reminder reminder, const std::string& name) {
 void ReminderBook::begin(const Key& key) {
   auto reminder = take(key).value();
   reminder.name = private_name(key);
-  set(std::move(reminder));
+  insert(std::move(reminder));
   running_.insert(key);
 }
 
@@ -125,9 +165,10 @@ std::uint32_t ReminderBook::fail(const Key& key, std::uint64_t now, const std::s
 
 /// The pause grows with the wait, so that an entity can become dormant.
 void ReminderBook::skip(const Key& key, std::uint64_t now) {
-  put_back(take(key).value(), key.second);
+  auto reminder = take(key).value();
   skipped_until_[key] = now + std::clamp((now - std::min(now, key.first)) / 4, kMicrosecondsPerSecond,
                                          600 * kMicrosecondsPerSecond);
+  put_back(std::move(reminder), key.second);
 }
 
 bool ReminderBook::is_retried(const Reminder& reminder, std::uint64_t now) const {
@@ -146,9 +187,10 @@ bool ReminderBook::has_skipped() const {
   return std::ranges::any_of(skipped_until_, [this](const auto& one) { return find(one.first) != nullptr; });
 }
 
-std::uint64_t ReminderBook::next_attempt(const Reminder& reminder) const {
-  const auto skipped = skipped_until_.empty() ? skipped_until_.end() : skipped_until_.find(key_of(reminder));
-  return skipped != skipped_until_.end() ? skipped->second : reminder.due;
+ReminderBook::Attempt ReminderBook::attempt_of(Key key) const {
+  const auto skipped = skipped_until_.find(key);
+  const auto time = skipped != skipped_until_.end() ? skipped->second : key.first;
+  return {time, std::move(key)};
 }
 
 }  // namespace processhub::runtime

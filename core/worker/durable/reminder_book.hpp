@@ -29,17 +29,21 @@ class ReminderBook {
   /// Handlers that were running when the record was saved will run again.
   void load(std::vector<Reminder> stored);
   const Reminders& all() const { return all_; }
+  /// Writes them as the field of a record.
+  void put(protocol::Writer& w) const;
+  /// About what put() writes, if that is much.
+  std::size_t encoded_size() const;
   /// It is due a microsecond later if a predecessor or successor has its key.
   Key set(Reminder reminder);
   /// False: there is none of this name.
-  bool forget(const std::string& name) { return all_.erase(name) != 0; }
+  bool forget(const std::string& name);
 
   /// By the wall clock, in µs. Running reminders do not count.
   std::optional<std::uint64_t> next() const;
   /// The same with running ones, for the store; 0: there is none.
   std::uint64_t earliest() const;
-  /// The earliest first.
-  std::vector<Key> due(std::uint64_t now) const;
+  /// At most so many, the earliest first.
+  std::vector<Key> due(std::uint64_t now, std::size_t most = SIZE_MAX) const;
   /// Null: it has been replaced or forgotten since due().
   const Reminder* find(const Key& key) const;
   void begin(const Key& key);
@@ -59,14 +63,22 @@ class ReminderBook {
   bool is_retried(const Reminder& reminder, std::uint64_t now) const;
 
  private:
-  bool is_running(const Reminder& reminder) const;
-  std::uint64_t next_attempt(const Reminder& reminder) const;
+  /// When a reminder is tried next, and its key.
+  using Attempt = std::pair<std::uint64_t, Key>;
+
+  Attempt attempt_of(Key key) const;
+  void insert(Reminder reminder);
+  const Bytes* encoded() const;
+  Reminder remove(Reminders::const_iterator at);
   void put_back(Reminder reminder, const std::string& name);
   std::optional<Reminder> take(const Key& key);
 
   Reminders all_{};
+  // Each reminder is in one of these two, so that no turn has to visit all reminders.
+  std::set<Attempt> waiting_{};
   std::set<Key> running_{};
   std::map<Key, std::uint64_t> skipped_until_{};
+  mutable Bytes encoded_{};  ///< of a large book, for the saves until it changes; else empty
 };
 
 }  // namespace processhub::runtime

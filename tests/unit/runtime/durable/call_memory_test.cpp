@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/worker/durable/call_memory.hpp"
+#include "core/worker/durable/reminder_book.hpp"
 
 namespace call_memory_test {
 

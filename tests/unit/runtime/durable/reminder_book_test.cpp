@@ -3,6 +3,11 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <random>
+
+#include "core/worker/durable/call_memory.hpp"
+
 namespace reminder_book_test {
 
 using namespace processhub::runtime;
@@ -20,6 +25,27 @@ std::string begin_all(ReminderBook& book) {
   }
   CHECK(book.due(kLater).empty());
   return messages;
+}
+
+/// What the book's index and its encoded copy say must follow from all().
+void check_against_all(const ReminderBook& book, const std::map<ReminderBook::Key, std::uint64_t>& skipped) {
+  const auto running = book.running();
+  std::vector<ReminderBook::Key> waiting;
+  std::uint64_t next = UINT64_MAX;
+  Record expected;
+  for (const auto& [name, reminder] : book.all()) {
+    expected.reminders.push_back(reminder);
+    const ReminderBook::Key key{reminder.due, name.substr(name.rfind('/') + 1)};
+    if (std::ranges::contains(running, key)) continue;
+    waiting.push_back(key);
+    next = std::min(next, skipped.contains(key) ? skipped.at(key) : key.first);
+  }
+  std::ranges::sort(waiting);
+  REQUIRE(book.due(UINT64_MAX) == waiting);
+  REQUIRE(book.next().value_or(UINT64_MAX) == next);
+  REQUIRE(book.earliest() == (running.empty() ? next : std::min(next, running.front().first)));
+  const auto saved = decode_record(encode_record({}, CallMemory(), book, {}, {}, false)).value();
+  REQUIRE(encode_record(Record{.reminders = saved.reminders}) == encode_record(expected));
 }
 
 }  // namespace
@@ -53,6 +79,44 @@ TEST_CASE("reminder book: a reminder replaces a waiting one of its name and keep
   book.set({"r", 1, "a"});
   CHECK(book.set({"r", 1, "b"}).first == 1);
   CHECK(begin_all(book) == "b");
+}
+
+TEST_CASE("reminder book: of many due reminders, a turn gets only the first ones") {
+  ReminderBook book;
+  for (std::uint64_t due = 3'000; due > 0; --due) book.set({"r" + std::to_string(due), due, "a"});
+  CHECK(book.due(kLater, 2) == std::vector<ReminderBook::Key>{{1, "r1"}, {2, "r2"}});
+  CHECK(book.due(3).size() == 3);
+}
+
+TEST_CASE("reminder book: its index and its encoded copy follow every change") {
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): the test is repeatable
+  ReminderBook book;
+  std::map<ReminderBook::Key, std::uint64_t> skipped;
+  std::size_t most = 0;
+  for (std::uint64_t step = 1; step <= 800; ++step) {
+    const auto name = "r" + std::to_string(random() % 120);
+    const auto waiting = book.due(UINT64_MAX);
+    const auto running = book.running();
+    const auto action = waiting.size() < 2 ? 0 : random() % 8;
+    if (action < 3) {
+      book.set({name, kLater + random() % kLater, "a", std::to_string(step)});
+    } else if (action == 3) {
+      book.forget(name);
+    } else if (const auto& key = waiting[random() % waiting.size()]; action == 4) {
+      book.skip(key, key.first);
+      skipped[key] = key.first + 1'000'000;
+    } else if (action == 5 || running.empty()) {
+      book.begin(key);
+      skipped.erase(key);
+    } else if (action == 6) {
+      book.end(running.front());
+    } else {
+      book.fail(running.front(), step, "crash");
+    }
+    most = std::max(most, book.encoded_size());
+    check_against_all(book, skipped);
+  }
+  CHECK(most > 0);
 }
 
 }  // namespace reminder_book_test
