@@ -11,6 +11,7 @@
 
 #include "core/base/pooled.hpp"
 #include "core/worker/activity.hpp"
+#include "core/worker/busy_mark.hpp"
 #include "core/worker/worker_object.hpp"
 
 namespace processhub::runtime {
@@ -178,6 +179,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool direct : 1 = false;             ///< it takes messages from any thread: it is up, and does not stop
   InlineRecord inlines{};              ///< changed in turns, read while idle
   std::uint32_t sender_paused_at = 0;  ///< turn; `handled` when it last let mail gather in vain
+  BusyMark busy{};                     ///< written in turns, read by any thread
 };
 
 }  // namespace processhub::runtime

@@ -100,13 +100,18 @@ void ThreadExecutor::run(WorkerEngine& engine) {
 void ThreadExecutor::schedule(CellPtr cell) {
   if (const auto& setup = cell->setup(); setup.has_thread.load(std::memory_order_acquire))
     return setup.executor_data->schedule(cell);
+  if (is_busy(*cell)) return pool_.push_busy(std::move(cell));
   pool_.push(std::move(cell));
+}
+
+bool ThreadExecutor::is_busy(const WorkerCell& cell) const {
+  return cell.busy.is_set() && cell.busy.lasts_at(rough_now());
 }
 
 void ThreadExecutor::schedule_all(std::span<CellPtr> cells) {
   std::size_t pooled = 0;
   for (auto& cell : cells) {
-    if (cell->setup().has_thread.load(std::memory_order_acquire))
+    if (cell->setup().has_thread.load(std::memory_order_acquire) || is_busy(*cell))
       schedule(std::move(cell));
     else
       cells[pooled++].swap(cell);
@@ -119,8 +124,6 @@ void ThreadExecutor::schedule_again(CellPtr cell, const Runner& runner) {
   pool_.push_last(pool_.run_queue(runner.lane), std::move(cell));
 }
 
-/// A worker that keeps up with its sender would take the mailbox from it for every few messages, and each
-/// time its memory would go to the other core and back.
 std::uint64_t ThreadExecutor::random_bits() {
   std::uint64_t bits = 0;
   const auto count = ::getrandom(&bits, sizeof bits, 0);
@@ -128,6 +131,8 @@ std::uint64_t ThreadExecutor::random_bits() {
   return bits;
 }
 
+/// A worker that keeps up with its sender would take the mailbox from it for every few messages, and each
+/// time its memory would go to the other core and back.
 bool ThreadExecutor::let_mail_gather(const WorkerCell& cell, const Runner& runner) {
   constexpr std::chrono::microseconds kPause{4};
   constexpr int kPauses = 4;

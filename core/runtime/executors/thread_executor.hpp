@@ -71,6 +71,7 @@ class ThreadExecutor final : public WorkerExecutor {
   using Clock = std::chrono::steady_clock;
 
   void read_clocks();
+  bool is_busy(const WorkerCell& cell) const;
 
   /// What the timer thread last saw of one run queue.
   struct Lane {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "core/base/prefetch.hpp"
 #include "core/base/spin.hpp"
 #include "core/worker/worker_cell.hpp"
@@ -12,7 +13,7 @@ namespace processhub::runtime {
 namespace {
 
 constexpr std::uint32_t kSeatUsesInARow = 16;    // then the run queue gets its turn
-constexpr std::uint32_t kSharedQueueEvery = 31;  // so that a busy run queue cannot starve the shared queue
+constexpr std::uint32_t kSharedQueueEvery = 31;  // so that a full run queue cannot starve the shared queue
 constexpr std::size_t kGrab = 32;  // workers taken over at once from the shared queue or another run queue
 constexpr std::chrono::microseconds kSearch{20};  // before a thread sleeps: about what it takes to wake one
 
@@ -21,6 +22,9 @@ struct Seat {
   WorkerPool::RunQueue* run_queue = nullptr;
   std::uint64_t ticket = 0;
   std::uint32_t picks = 0;
+  Time shared_polled_at{};  ///< by the coarse clock
+  Time busy_turn_began{};   ///< zero: the last turn was not a busy worker's
+  Time others_first_until{};
 };
 thread_local Seat this_thread_seat;
 
@@ -66,13 +70,25 @@ bool WorkerPool::push_own(CellPtr& cell) {
   return true;
 }
 
+void WorkerPool::push_busy(CellPtr cell) {
+  auto& run_queue = *run_queues_[cell->serial() % run_queues_.size()];
+  {
+    const LockGuard lock(run_queue.mutex_);
+    run_queue.busy_.push_back(std::move(cell));
+    run_queue.busy_waiting_.store(static_cast<std::uint32_t>(run_queue.busy_.size()));
+  }
+  wake_one();
+}
+
 void WorkerPool::push_last(RunQueue& run_queue, CellPtr cell) {
+  const bool is_busy = cell->busy.is_set();
   bool surplus = false;
   {
     const LockGuard lock(run_queue.mutex_);
-    surplus = !run_queue.queue_.empty() || run_queue.next_;
-    run_queue.queue_.push_back(std::move(cell));
-    run_queue.waiting_.store(static_cast<std::uint32_t>(run_queue.queue_.size()));
+    surplus = !run_queue.queue_.empty() || !run_queue.busy_.empty() || run_queue.next_;
+    auto& line = is_busy ? run_queue.busy_ : run_queue.queue_;
+    line.push_back(std::move(cell));
+    (is_busy ? run_queue.busy_waiting_ : run_queue.waiting_).store(static_cast<std::uint32_t>(line.size()));
   }
   if (surplus) wake_one();
 }
@@ -111,6 +127,7 @@ void WorkerPool::clear() {
   for (auto& run_queue : run_queues_) {
     const LockGuard lock(run_queue->mutex_);
     run_queue->queue_.clear();
+    run_queue->busy_.clear();
     run_queue->next_ = nullptr;
   }
 }
@@ -139,12 +156,51 @@ CellPtr WorkerPool::take(RunQueue& run_queue) {
 }
 
 CellPtr WorkerPool::find(RunQueue& run_queue) {
-  if (++this_thread_seat.picks % kSharedQueueEvery == 0) {
+  if (is_time_for_busy(run_queue)) {
+    if (auto cell = take_busy(run_queue)) return cell;
+  }
+  if (is_time_for_shared()) {
     if (auto cell = take_shared(run_queue)) return cell;
   }
   if (auto cell = take_own(run_queue)) return cell;
   if (auto cell = take_shared(run_queue)) return cell;
-  return steal(run_queue);
+  if (auto cell = steal(run_queue)) return cell;
+  if (auto cell = take_busy(run_queue)) return cell;
+  for (auto& other : run_queues_)
+    if (auto cell = take_busy(*other)) return cell;
+  return nullptr;
+}
+
+/// Never for two turns in a row: at least one other worker goes in between, if one waits.
+bool WorkerPool::is_time_for_busy(const RunQueue& run_queue) const {
+  auto& seat = this_thread_seat;
+  if (seat.busy_turn_began == Time())
+    return run_queue.busy_waiting_.load(std::memory_order_relaxed) > 0 &&
+           boot_now() >= seat.others_first_until;
+  const auto now = boot_now();
+  seat.others_first_until = now + (now - std::exchange(seat.busy_turn_began, {}));
+  return false;
+}
+
+/// After a number of turns, and after each tick of the kernel, because the turns may be slow.
+bool WorkerPool::is_time_for_shared() const {
+  if (shared_waiting_.load(std::memory_order_relaxed) == 0) return false;
+  auto& seat = this_thread_seat;
+  const auto now = coarse_monotonic_now();
+  return std::exchange(seat.shared_polled_at, now) != now || ++seat.picks % kSharedQueueEvery == 0;
+}
+
+CellPtr WorkerPool::take_busy(RunQueue& run_queue) {
+  if (run_queue.busy_waiting_.load(std::memory_order_relaxed) == 0) return nullptr;
+  const auto now = boot_now();
+  const LockGuard lock(run_queue.mutex_);
+  if (run_queue.busy_.empty()) return nullptr;
+  auto cell = std::move(run_queue.busy_.front());
+  run_queue.busy_.pop_front();
+  run_queue.busy_waiting_.store(static_cast<std::uint32_t>(run_queue.busy_.size()),
+                                std::memory_order_relaxed);
+  this_thread_seat.busy_turn_began = now;
+  return cell;
 }
 
 CellPtr WorkerPool::take_own(RunQueue& run_queue) {
@@ -224,7 +280,7 @@ void WorkerPool::sleep() {
 bool WorkerPool::looks_busy() const {
   if (shared_waiting_.load() > 0) return true;
   return std::any_of(run_queues_.begin(), run_queues_.end(),
-                     [](const auto& l) { return l->waiting_.load() > 0; });
+                     [](const auto& l) { return l->waiting_.load() > 0 || l->busy_waiting_.load() > 0; });
 }
 
 bool WorkerPool::anything_waits() {
@@ -234,7 +290,7 @@ bool WorkerPool::anything_waits() {
   }
   return std::any_of(run_queues_.begin(), run_queues_.end(), [](const auto& run_queue) {
     const LockGuard lock(run_queue->mutex_);
-    return !run_queue->queue_.empty();
+    return !run_queue->queue_.empty() || !run_queue->busy_.empty();
   });
 }
 

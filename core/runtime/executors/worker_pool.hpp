@@ -5,6 +5,9 @@
 // first into the `next` seat, which only the owner takes (two workers that talk to each other stay on one
 // core), then into the run queue, from which idle threads steal. Everybody else pushes to one shared queue. A
 // thread that finds nothing looks again for a few microseconds and then sleeps.
+//
+// Busy workers (see BusyMark) wait in a second line of each run queue. After the turn of a busy worker, the
+// other workers go first for as long as that turn took. So neither kind can starve the other.
 #pragma once
 
 #include <atomic>
@@ -27,10 +30,12 @@ class WorkerPool {
     Mutex mutex_{};
     CellPtr next_ PH_GUARDED_BY(mutex_){};
     std::deque<CellPtr> queue_ PH_GUARDED_BY(mutex_){};
+    std::deque<CellPtr> busy_ PH_GUARDED_BY(mutex_){};
     std::atomic<std::uint64_t> owner_{
         0};  // counts adoptions: a thread that was replaced is no owner any more
     std::uint32_t seat_uses_ PH_GUARDED_BY(mutex_) = 0;
     std::atomic<std::uint32_t> waiting_{0};
+    std::atomic<std::uint32_t> busy_waiting_{0};
     std::atomic<bool> looking_{false};  ///< its owner looks for work: what is pushed now it will see
   };
 
@@ -48,7 +53,10 @@ class WorkerPool {
   void push(CellPtr cell);
   /// Moves them to the shared queue. Any thread.
   void push_shared(std::span<CellPtr> cells);
-  /// Behind everything that waits at this run queue: a worker that used up its batch. The run queue's owner.
+  /// Like push(), for a busy worker.
+  void push_busy(CellPtr cell);
+  /// Behind the workers that wait at this run queue: a worker whose turn has left work. The run queue's
+  /// owner.
   void push_last(RunQueue& run_queue, CellPtr cell);
   /// Makes what the run queue's owner would run next available to the other threads: the owner is busy with
   /// something long.
@@ -67,6 +75,9 @@ class WorkerPool {
   CellPtr take_own(RunQueue& run_queue);
   CellPtr take_shared(RunQueue& run_queue);
   CellPtr steal(RunQueue& thief);
+  CellPtr take_busy(RunQueue& run_queue);
+  bool is_time_for_busy(const RunQueue& run_queue) const;
+  bool is_time_for_shared() const;
   void sleep();
   bool anything_waits();
   bool looks_busy() const;
