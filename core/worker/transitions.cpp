@@ -56,7 +56,7 @@ Duration shutdown_timeout_of(const WorkerCell& cell) {
 
 // -- a turn
 
-bool claim_turn(const CellPtr& cell, const Runner& runner) {
+bool claim_turn(const CellPtr& cell, const Runner& runner, Time& now) {
   auto& engine = cell->engine();
   auto shard = lock_shard_of(*cell);
   if (cell->state != CellState::queued || engine.closing()) return false;
@@ -65,7 +65,8 @@ bool claim_turn(const CellPtr& cell, const Runner& runner) {
   if (cell->activity() != nullptr && !cell->activity()->inbox.empty())
     prefetch(&cell->activity()->inbox.front());
   const bool stopping = cell->stopping;
-  if (!engine.gate().lets_pass(stopping)) {
+  now = engine.executor().now();
+  if (!engine.gate().lets_pass(stopping, now)) {
     shard.unlock();
     if (!engine.gate().park(cell, stopping)) engine.executor().schedule(cell);
     return false;

@@ -15,9 +15,9 @@ namespace processhub::runtime {
 
 // -- a turn
 
-/// Makes the worker this thread's, with its mailbox as the batch. False: it is not due, or the gate parked
-/// it.
-bool claim_turn(const CellPtr& cell, const Runner& runner);
+/// Makes the worker this thread's, with its mailbox as the batch, and sets `now`. False: it is not due, or
+/// the gate parked it.
+bool claim_turn(const CellPtr& cell, const Runner& runner, Time& now);
 /// The same without asking the gate: no user code but the destructor will run.
 bool claim_turn_to_end(WorkerCell& cell, const Runner& runner);
 /// The batch is done: takes the next one, if mail has arrived meanwhile. `used` are emptied items.

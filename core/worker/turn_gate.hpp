@@ -30,7 +30,8 @@ class TurnGate {
   std::int64_t deadline() const { return alive_until_.load(std::memory_order_relaxed); }
 
   /// Who has to stop also passes a closed gate; past the deadline even that waits.
-  bool lets_pass(bool stopping) const { return may_run() || (stopping && closed()); }
+  bool lets_pass(bool stopping) const { return lets_pass(stopping, clock_.now()); }
+  bool lets_pass(bool stopping, Time now) const { return may_run(now) || (stopping && closed()); }
 
   /// Keeps the worker until the gate changes; false (nothing kept) if it may pass by now.
   bool park(const CellPtr& cell, bool stopping) {

@@ -28,7 +28,6 @@ bool inside_worker() { return runtime::running_code.turn != nullptr || runtime::
 namespace runtime {
 namespace {
 
-constexpr std::chrono::milliseconds kLongTurn{1};
 constexpr std::uint32_t kStream = 1'024;  // messages
 constexpr std::uint32_t kLookAtClockEvery =
     8;  // items of a batch; the closed gate itself is seen before every item
@@ -132,7 +131,9 @@ int turn_depth() { return depth_of_turns; }
 
 bool WorkerTurn::claim() {
   deadline_ = engine_.gate().deadline();
-  return claim_turn(cell_, *runner_);
+  const bool is_claimed = claim_turn(cell_, *runner_, claimed_at_);
+  share_began_at_ = claimed_at_;
+  return is_claimed;
 }
 
 TurnEnd WorkerTurn::resume() {
@@ -184,6 +185,7 @@ TurnEnd WorkerTurn::run_steps() {
     began_ = true;
     step = activate();
   }
+  if (began_) begin_share();
   if (step == Step::done && !cell_->passivated())
     step = durable != nullptr ? run_sources(*durable) : run_batch();
   if (step == Step::given_up) return come_back_late();
@@ -230,16 +232,20 @@ bool WorkerTurn::may_go_on(std::uint32_t items) {
     return false;
   if (runner_->others_wait != nullptr) [[unlikely]]
     return !has_had_its_share(items) && ((items == 0 && !began_) || engine_.gate().may_run());
-  const bool looked = items == 0 ? !began_ : items % kLookAtClockEvery != 0;
-  return looked || (engine_.gate().may_run() && !took_long());
+  if (items == 0) return !began_ || engine_.gate().may_run();
+  if (items % kLookAtClockEvery != 0) return !took_long(engine_.executor().rough_now());
+  const auto now = engine_.executor().now();
+  return engine_.gate().may_run(now) && !took_long(now);
 }
 
-/// Slow handlers must not keep the others waiting for a whole batch of them.
-bool WorkerTurn::took_long() {
-  const auto now = engine_.executor().steady_now();
-  if (first_check_ == SteadyTime{}) first_check_ = now;
-  return now - first_check_ > kLongTurn;
+/// Slow handlers must not keep the others waiting for a whole batch of them. A rough time is never ahead, so
+/// it only delays the end of the share by a tick of the kernel.
+bool WorkerTurn::took_long(Time now) {
+  if (now - share_began_at_ <= kLongTurn) return false;
+  return is_long_ = true;
 }
+
+void WorkerTurn::begin_share() { share_began_at_ = engine_.executor().now(); }
 
 /// Not for a durable worker, whose answers wait for the end of the turn. And not soon after a sender has
 /// paused: that one may wait for its answers each time.

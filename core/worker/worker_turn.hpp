@@ -66,7 +66,9 @@ class WorkerTurn {
   Step run_batch();
   bool may_go_on(std::uint32_t items);
   bool may_go_on_inline(Time now);
-  bool took_long();
+  bool took_long(Time now);
+  void begin_share();
+  void note_length();
   void await_more();
   bool run_item(MailItem& item);
   bool run_inner_work(MailItem& item);
@@ -152,10 +154,12 @@ class WorkerTurn {
   bool was_exclusive_ = false;  ///< a durable worker, at some time in this turn
   std::int64_t deadline_ = 0;   ///< of the gate, before it was last looked at
   std::uint32_t handled_ = 0;   ///< messages among them
-  std::chrono::steady_clock::time_point first_check_{};
-  Time first_item_at_{};  ///< of a durable worker
-  QueuedAt queued_{};     ///< of the next message
-  std::string why_{};     ///< what the user's code threw
+  bool is_long_ = false;        ///< a share of it has run out
+  Time claimed_at_{};
+  Time share_began_at_{};  ///< each source of messages has a share of kLongTurn
+  Time first_item_at_{};   ///< of a durable worker
+  QueuedAt queued_{};      ///< of the next message
+  std::string why_{};      ///< what the user's code threw
   MailQueue used_{};
   std::unique_ptr<protocol::PostedMessage> unhandled_{};  ///< by a host that had died before
   std::shared_ptr<CallerReply> spare_reply_{};            ///< of an earlier call in this turn

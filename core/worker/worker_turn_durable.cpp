@@ -86,6 +86,7 @@ WorkerTurn::Step WorkerTurn::run_sources(DurableTurn& durable) {
            : source == DurableTurn::from_inbox ? run_inbox(durable)
                                                : run_reminders(durable);
     if (step != Step::done) break;
+    if (handled_ != before && offset + 1 < DurableTurn::kSources) begin_share();
     if (!was_exclusive_ && !cell_->activity()->is_exclusive() && !durable.full()) continue;
     durable.on_held_up(source, handled_ != before);
     break;

@@ -102,8 +102,18 @@ TurnEnd WorkerTurn::finish_turn() {
     if (cell_->free_to_freeze()) return freeze();
   }
   if (take_passivation_order(*cell_) && items_ == 0 && cell_->free_to_passivate()) return passivate();
+  if (runner_->lane != Runner::kNoLane) note_length();
   release_turn(cell_, std::move(used_));
   return TurnEnd::again;
+}
+
+/// The rough clock notices only some of the turns that are a little too long. Once it has, the worker's turns
+/// are timed exactly.
+void WorkerTurn::note_length() {
+  const bool has_used_batch = items_ >= runner_->batch;
+  if (!is_long_ && !has_used_batch && !cell_->busy.is_set() && cell_->durable() == nullptr) return;
+  const auto now = engine_.executor().now();
+  cell_->busy.note_turn(now, now - claimed_at_, has_used_batch);
 }
 
 /// Nothing: the thread was given up. A worker that is passivated, or throws, does not defer.

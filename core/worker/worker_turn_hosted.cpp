@@ -68,7 +68,7 @@ bool WorkerTurn::run_hosted(MailItem& first) {
 /// Otherwise several handlers share the save at the end of a turn.
 bool WorkerTurn::has_had_its_share(std::uint32_t items) {
   constexpr std::uint32_t kSharedBySave = 16;
-  return took_long() && items > 0 &&
+  return items > 0 && took_long(engine_.executor().now()) &&
          (runner_->others_wait->load(std::memory_order_relaxed) || items >= kSharedBySave);
 }
 

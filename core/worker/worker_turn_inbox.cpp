@@ -57,11 +57,10 @@ void refuse_reminder(WorkerCell& cell, const HandlerRun& run) {
 
 /// For a limited time, so that it starves no other source.
 WorkerTurn::Step WorkerTurn::run_inbox(DurableTurn& durable) {
-  constexpr std::chrono::milliseconds kShare{1};
   if (!durable.uses_transactions()) return Step::done;
   if (durable.is_inbox_idle())
     return engine_.concerns().clear(WorkerConcerns::message_waits, cell_->serial()), Step::done;
-  const auto until = engine_.executor().steady_now() + kShare;
+  const auto until = engine_.executor().steady_now() + kLongTurn;
   for (std::uint32_t count = 0; count < engine_.limits().turn_batch; ++count) {
     if (!cell_->takes_stored_work() || engine_.closing() || !durable.has_sent_message()) break;
     if (!engine_.gate().may_run() || engine_.executor().steady_now() > until) break;
@@ -80,9 +79,13 @@ WorkerTurn::Step WorkerTurn::run_inbox(DurableTurn& durable) {
 
 WorkerTurn::Step WorkerTurn::run_reminders(DurableTurn& durable) {
   if (!durable.has_timer_fired() || !cell_->takes_stored_work()) return Step::done;
+  constexpr std::size_t kMost = 256;
   const auto before = handled_;
-  for (const auto& key : durable.due_reminders()) {
-    if (runner_->others_wait != nullptr && has_had_its_share(handled_ - before)) return Step::done;
+  const auto due = durable.due_reminders(kMost);
+  for (const auto& key : due) {
+    if (runner_->others_wait != nullptr ? has_had_its_share(handled_ - before)
+                                        : handled_ != before && took_long(engine_.executor().now()))
+      return Step::done;
     if (!cell_->takes_stored_work() || engine_.closing() || !engine_.gate().may_run()) return Step::done;
     protocol::PostedMessage message;
     HandlerRun run{.way = HandlerRun::Way::reminder, .message = &message, .reminder = key};
@@ -94,6 +97,7 @@ WorkerTurn::Step WorkerTurn::run_reminders(DurableTurn& durable) {
     if (const auto step = run_stored(run); step != Step::done) return step;
     if (run.misfit) refuse_reminder(*cell_, run);
   }
+  if (due.size() == kMost) return Step::done;  // the next turn goes on
   if (!durable.end_reminders()) engine_.concerns().clear(WorkerConcerns::reminder_waits, cell_->serial());
   return Step::done;
 }

@@ -78,7 +78,9 @@ class DurableTurn final : public DurableContext {
 
   void on_timer() { reminders.has_timer_fired = true; }
   bool has_timer_fired() const { return reminders.has_timer_fired; }
-  std::vector<ReminderBook::Key> due_reminders() { return reminders.book().due(wall_clock()); }
+  std::vector<ReminderBook::Key> due_reminders(std::size_t most) {
+    return reminders.book().due(wall_clock(), most);
+  }
   /// Fills in the message and the run of `run.reminder`. False: no handler gets it, and `run.misfit` is set
   /// if it has failed for good.
   bool prepare_reminder(HandlerRun& run, const WorkerClass& type);

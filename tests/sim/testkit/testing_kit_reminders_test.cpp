@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <numeric>
 #include <stdexcept>
+#include <string>
 #include <vector>
 
 #include "processhub/testing.hpp"
@@ -66,6 +68,19 @@ struct Biller : ph::Worker {
   static inline int declined = 0;
 };
 
+/// All its reminders are overdue from the start.
+struct Debtor : ph::Worker {
+  static constexpr int kBills = 600;
+  static void handlers(ph::Handlers<Debtor>& h) { h.on<&Debtor::bill>(); }
+  std::vector<int>& state() { return billed; }
+  void on_start(ph::StartReason /*why*/) override {
+    for (int period = 0; period < kBills && !ctx().recovered(); ++period)
+      ctx().remind(std::to_string(period), ctx().now() - (kBills - period) * 1ms, Bill{period});
+  }
+  void bill(const Bill& m) { billed.push_back(m.period); }
+  std::vector<int> billed;
+};
+
 struct Tower {
   Tower(int failures, bool at_once) {
     Bell::attempts = 0;
@@ -102,6 +117,16 @@ TEST_CASE("reminders: a retry does not set back a series that has gone on") {
   std::ranges::sort(billed);
   REQUIRE(billed.size() > 20);
   for (int period = 1; const int one : billed) CHECK(one == period++);
+}
+
+TEST_CASE("reminders: more than one turn takes are due, and all run once, in order") {
+  ph::testing::Cluster cluster({.types = ph::WorkerTypes{}.add<Debtor>("debtor")});
+  cluster.add_nodes({"a"});
+  REQUIRE(cluster.ensure("a", {{.id = "d", .type = "debtor", .durable = true}}));
+  cluster.run_for(1s);
+  std::vector<int> all(Debtor::kBills);
+  std::ranges::iota(all, 0);
+  CHECK(cluster.worker<Debtor>("d")->billed == all);
 }
 
 TEST_CASE("reminders: one that throws six times is a dead letter, and its child lives on") {
