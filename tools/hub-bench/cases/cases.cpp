@@ -72,6 +72,7 @@ std::vector<Case> all_cases() {
   cases.push_back({"raw", true, [](Bench& bench) { bench.floors(); }});
   add_message_cases(cases);
   add_topic_cases(cases);
+  add_fairness_cases(cases);
   add_change_cases(cases);
   add_children_cases(cases);
   add_growth_cases(cases);

@@ -63,6 +63,7 @@ void add_change_cases(std::vector<Case>& cases);
 void add_curve_cases(std::vector<Case>& cases);
 void add_durable_cases(std::vector<Case>& cases);
 void add_entity_cases(std::vector<Case>& cases);
+void add_fairness_cases(std::vector<Case>& cases);
 void add_growth_cases(std::vector<Case>& cases);
 void add_host_cases(std::vector<Case>& cases);
 void add_message_cases(std::vector<Case>& cases);

@@ -75,6 +75,12 @@ void BusyWorker::ball(const Ball& m) {
   ctx().cast(partner_, Ball{m.left - 1, m.text});
 }
 
+void BusyWorker::toil(const Toil& m) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(m.ms);
+  while (std::chrono::steady_clock::now() < end) continue;
+  ctx().cast(ctx().id(), m);
+}
+
 std::string book_id(bool durable, std::size_t number) {
   return (durable ? "d-" : "p-") + std::to_string(number);
 }
@@ -90,7 +96,7 @@ struct Chore {
 
 WorkerTypes bench_types() {
   WorkerTypes types;
-  types.add<IdleWorker>("idle").add<BusyWorker>("busy").add<Book>("book");
+  types.add<IdleWorker>("idle").add<BusyWorker>("busy").add<Book>("book").add<Listener>("listener");
   types.entity<Purse>("purse", {.durable = true, .idle = std::chrono::hours(1)})
       .entity<Invoice>("invoice", {.durable = true, .idle = std::chrono::hours(1)})
       .entity<Shelf>("shelf", {.durable = true})

@@ -51,6 +51,11 @@ struct Ball {
   std::string text{};
   PROCESSHUB_FIELDS(left, text)
 };
+/// Compute for so long, again and again.
+struct Toil {
+  std::uint32_t ms = 0;
+  PROCESSHUB_FIELDS(ms)
+};
 
 /// The board of this process and the slot of its node; set once, before any hub starts.
 void use_board(Board& board, std::uint32_t slot);
@@ -73,7 +78,7 @@ class BusyWorker : public Worker {
  public:
   static void handlers(Handlers<BusyWorker>& h) {
     h.on<&BusyWorker::echo_inline>(run_inline).on<&BusyWorker::echo_pool>().on<&BusyWorker::note>();
-    h.on<&BusyWorker::flood>().on<&BusyWorker::meet>().on<&BusyWorker::ball>();
+    h.on<&BusyWorker::flood>().on<&BusyWorker::meet>().on<&BusyWorker::ball>().on<&BusyWorker::toil>();
   }
 
  private:
@@ -83,7 +88,20 @@ class BusyWorker : public Worker {
   void flood(const Flood& m);
   void meet(const Meet& m) { partner_ = m.partner; }
   void ball(const Ball& m);
+  void toil(const Toil& m);
   std::string partner_{};
+};
+
+inline constexpr const char* kBurstTopic = "burst";
+
+/// Counts the publications of kBurstTopic on the board.
+class Listener : public Worker {
+ public:
+  static void handlers(Handlers<Listener>& h) { h.on<&Listener::note>(); }
+  void on_start(StartReason) override { ctx().subscribe(kBurstTopic); }
+
+ private:
+  void note(const Note&) { count_handled(); }
 };
 
 /// It has a state, which may be kept.

@@ -290,6 +290,27 @@ Json NodeProgram::publications(const Json& command) {
   return {{"rate", per_second(bursts * kBurst, since)}};
 }
 
+/// {count, slot, workers}: reliable publications at once, until the listeners on the node of that slot have
+/// handled all.
+Json NodeProgram::burst(const Json& command) {
+  const std::uint64_t count = command.at("count");
+  auto& slot = board_->nodes.at(command.at("slot").get<std::size_t>());
+  slot.handled = 0;
+  for (std::uint64_t i = 0; i < count; ++i)
+    if (const auto sent = hub_->publish(kBurstTopic, Note{}, {.reliable = true}); !sent)
+      throw std::runtime_error("publish: " + sent.error().message);
+  wait_handled(slot, count * command.at("workers").get<std::uint64_t>());
+  return Json::object();
+}
+
+/// {workers, ms}: keeps so many workers busy from now on.
+Json NodeProgram::toil(const Json& command) {
+  for (std::size_t i = 0; i < command.at("workers").get<std::size_t>(); ++i)
+    if (const auto sent = hub_->cast(busy_id(i), Toil{command.at("ms")}); !sent)
+      throw std::runtime_error("cast: " + sent.error().message);
+  return Json::object();
+}
+
 /// {from, to, count}: one worker casts to another on this node.
 Json NodeProgram::worker_casts(const Json& command) {
   const std::uint64_t count = command.at("count");

@@ -53,6 +53,7 @@ NodeProgram::Command NodeProgram::find(const std::string& name) {
       {"start", &NodeProgram::start},
       {"start_busy", &NodeProgram::start_busy},
       {"start_books", &NodeProgram::start_books},
+      {"start_listeners", &NodeProgram::start_listeners},
       {"stop", &NodeProgram::stop},
       {"leave", &NodeProgram::leave},
       {"count_instances", &NodeProgram::count_instances},
@@ -71,6 +72,8 @@ NodeProgram::Command NodeProgram::find(const std::string& name) {
       {"casts", &NodeProgram::casts},
       {"count_marks", &NodeProgram::count_marks},
       {"publications", &NodeProgram::publications},
+      {"burst", &NodeProgram::burst},
+      {"toil", &NodeProgram::toil},
       {"worker_casts", &NodeProgram::worker_casts},
       {"ping_pong", &NodeProgram::ping_pong},
       {"raw_server", &NodeProgram::raw_server},
@@ -185,6 +188,18 @@ Json NodeProgram::start_books(const Json& command) {
     specs[i].type = "book";
   }
   return start_all(std::move(specs));
+}
+
+/// {count}: in small steps, so that the start is not the loop's longest stall.
+Json NodeProgram::start_listeners(const Json& command) {
+  constexpr std::size_t kAtOnce = 100;
+  const std::size_t count = command.at("count");
+  for (std::size_t first = 0; first < count; first += kAtOnce) {
+    std::vector<ChildSpec> specs(std::min(kAtOnce, count - first), {.type = "listener"});
+    for (std::size_t i = 0; i < specs.size(); ++i) specs[i].id = "l-" + std::to_string(first + i);
+    start_all(std::move(specs));
+  }
+  return Json::object();
 }
 
 /// {count}: stops as many children in one call.

@@ -30,6 +30,7 @@ class NodeProgram {
   Json start(const Json& command);
   Json start_busy(const Json& command);
   Json start_books(const Json& command);
+  Json start_listeners(const Json& command);
   Json stop(const Json& command);
   Json leave(const Json& command);
   Json count_instances(const Json& command);
@@ -49,6 +50,8 @@ class NodeProgram {
   Json casts(const Json& command);
   Json count_marks(const Json& command);
   Json publications(const Json& command);
+  Json burst(const Json& command);
+  Json toil(const Json& command);
   Json worker_casts(const Json& command);
   Json ping_pong(const Json& command);
   Json raw_server(const Json& command);
