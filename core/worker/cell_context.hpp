@@ -126,11 +126,17 @@ class CellContext : public WorkerContext {
   bool is_caused_by_own_call(const protocol::PostedMessage& message) const;
   // Around the handler of a publication.
   void begin_publication(std::shared_ptr<const TopicMessage> publication) {
-    services().counters().publication();
     own().topic = std::move(publication);
     own_->topic_handler = running_code.handler;
   }
-  void end_publication() { own().topic = nullptr; }
+  void end_publication() {
+    if (std::exchange(own().topic, nullptr)) services().counters().publication();
+  }
+  /// Between the two: the handler cannot read it, so it is not delivered. Null: the message is no
+  /// publication.
+  std::shared_ptr<const TopicMessage> take_back_publication() {
+    return own_ ? std::exchange(own_->topic, nullptr) : nullptr;
+  }
 
  protected:
   /// Of this activation, as hooks may have altered it; without the id.

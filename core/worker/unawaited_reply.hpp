@@ -9,19 +9,22 @@
 
 #include "core/base/text/strings.hpp"
 #include "core/worker/worker_cell.hpp"
+#include "core/worker/worker_engine.hpp"
 
 namespace processhub::runtime {
 
 /// The handler has returned an error, or the body does not fit. The inbox reports its own failures, and the
-/// turn a reminder that does not fit.
-[[gnu::cold]] inline void report_failure(const CellContext& worker, HandlerRun::Way way,
-                                         const std::string& message, const Error& error) {
+/// turn a reminder that does not fit. A publication that does not fit is reported as missed.
+[[gnu::cold]] inline void report_failure(WorkerCell& worker, HandlerRun::Way way, const std::string& message,
+                                         const Error& error) {
   using enum HandlerRun::Way;
   if (error.answered && way != sent)
     worker.services().warn(worker.describe() + (way == cast ? ": the cast '" : ": the reminder's message '") +
                            shortened(message) + "' has failed: " + storable_text(returned_error_text(error)));
+  if (error.answered || way != cast) return;
   protocol::PostedMessage misfit{{message}};
-  if (!error.answered && way == cast) worker.services().discard(worker.id(), misfit, error);
+  if (running_code.turn == &worker) misfit.shared = worker.take_back_publication();
+  worker.engine().drop_message(worker, misfit, error);
 }
 
 class UnawaitedReply final : public ReplySink {

@@ -52,11 +52,12 @@ class TurnScope {
   const RunningCode outer_;
 };
 
+/// A report of a loss would be posted again if it were dropped.
 [[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
-  cell.engine().discard(
-      cell.id(), message,
-      {ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
-                               cell.describe() + " is not durable"});
+  const Error why{ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
+                                          cell.describe() + " is not durable"};
+  if (message.topic() != nullptr) return cell.engine().drop_message(cell, message, why);
+  cell.engine().discard(cell.id(), message, why);
 }
 
 [[gnu::cold]] void note_work(WorkerCell& cell, const protocol::PostedMessage& message) {

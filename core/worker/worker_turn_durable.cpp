@@ -161,8 +161,8 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
     if (durable.behind()) cell_->catch_up();
     if (takes_snapshot) durable.take_snapshot(cell_->record(), cell_->coroutines());
   });
-  if (message.topic() != nullptr) cell_->end_publication();
   if (delivery.refused) report_failure(*cell_, run.way, message.message, *delivery.refused);
+  if (message.topic() != nullptr) cell_->end_publication();
   if (fine && delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   if (fine && !answers)
     durable.end(run.number, delivery.refused ? Result<Bytes>(*delivery.refused) : Bytes());
