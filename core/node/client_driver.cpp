@@ -6,6 +6,7 @@
 
 namespace processhub::runtime {
 
+using protocol::ClientPublications;
 using protocol::ClientRequest;
 
 namespace {
@@ -20,7 +21,7 @@ void complete_if_refused(const CallAnswer& answer, const Result<void>& admitted)
 }  // namespace
 
 template <class Add>
-Result<void> ClientDriver::admit(std::size_t size, Add add) {
+Result<void> ClientDriver::admit(std::size_t size, std::size_t publication_bytes, Add add) {
   if (home_.left()) return HomeProcess::error();
   {
     const LockGuard lock(mutex_);
@@ -29,6 +30,12 @@ Result<void> ClientDriver::admit(std::size_t size, Add add) {
     if (auto fits = protocol::check_size(size, last_gateway_); !fits) return fits;
     if (queued_ + open_ >= max_waiting_)
       return {ErrorCode::overloaded, "too many requests of this client wait for an answer"};
+    if (publication_bytes != 0) {
+      if (is_over_) return {ErrorCode::node_down, "the client's one node is gone; nothing was sent"};
+      if (queued_publication_bytes_ + open_publication_bytes_ >= ClientPublications::kMostBytes)
+        return {ErrorCode::overloaded, "256 MiB of this client's publications wait for a node"};
+      queued_publication_bytes_ += publication_bytes;
+    }
     add(queue_);
     if (++queued_ > 1) return {};
   }
@@ -38,7 +45,9 @@ Result<void> ClientDriver::admit(std::size_t size, Add add) {
 
 Result<void> ClientDriver::tell(ClientRequest request) {
   request.content.trace = next_trace();
-  return admit(request.size(), [&](auto& requests) { requests.push_back(std::move(request)); });
+  const auto bytes =
+      ClientPublications::takes(request) ? ClientPublications::size_of(request.content.body) : 0;
+  return admit(request.size(), bytes, [&](auto& requests) { requests.push_back(std::move(request)); });
 }
 
 void ClientDriver::ask(ClientRequest request) {
@@ -50,7 +59,7 @@ void ClientDriver::ask(ClientRequest request) {
 Result<void> ClientDriver::submit(OutgoingMessage& message, CallAnswer& answer) {
   const PathFacts facts{.is_call = answer != nullptr, .is_traced = static_cast<bool>(present_trace())};
   if (choose_path(message, facts) == MessagePath::batch)
-    return admit(message.id.size() + message.message.size() + message.body.size(), [&](auto& requests) {
+    return admit(message.id.size() + message.message.size() + message.body.size(), 0, [&](auto& requests) {
       protocol::add_to_batch(requests, message.view(), std::move(answer));
     });
   ClientRequest request{.kind = answer ? ClientRequest::Kind::call : ClientRequest::Kind::cast,
@@ -92,12 +101,16 @@ void ClientDriver::turn() {
   UniqueLock lock(mutex_);
   requests.swap(queue_);
   open_ += std::exchange(queued_, 0);
+  open_publication_bytes_ += std::exchange(queued_publication_bytes_, 0);
   const bool is_closing = is_closing_;
   lock.unlock();
+  if (is_closing) core_.publications().lift_window();
   const auto time = now();
   core_.turn(time, std::move(requests));
   lock.lock();
   open_ = core_.open_requests();
+  open_publication_bytes_ = core_.publications().bytes();
+  is_over_ = core_.is_over();
   lock.unlock();
   if (time >= drops_due_) send_drops(time);
   if (!is_closing) return;

@@ -56,9 +56,9 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
 
   Result<void> submit(OutgoingMessage& message, CallAnswer& answer);
   void send_drops(Time time);
-  /// Calls add(requests) under the lock, if there is room.
+  /// Calls add(requests) under the lock, if there is room. `publication_bytes`: 0 for other requests.
   template <class Add>
-  Result<void> admit(std::size_t size, Add add);
+  Result<void> admit(std::size_t size, std::size_t publication_bytes, Add add);
 
   // -- ClientPort
   void finish(const CallAnswer& answer, Result<Bytes> result) final;
@@ -75,6 +75,9 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   std::deque<protocol::ClientRequest> queue_ PH_GUARDED_BY(mutex_){};
   std::size_t queued_ PH_GUARDED_BY(mutex_) = 0;  ///< each message of a batch counts
   std::size_t open_ PH_GUARDED_BY(mutex_) = 0;    ///< requests that the core has not answered
+  std::size_t queued_publication_bytes_ PH_GUARDED_BY(mutex_) = 0;
+  std::size_t open_publication_bytes_ PH_GUARDED_BY(mutex_) = 0;
+  bool is_over_ PH_GUARDED_BY(mutex_) = false;  ///< its one node is gone
   bool is_closing_ PH_GUARDED_BY(mutex_) = false;
   protocol::Gateway last_gateway_ PH_GUARDED_BY(mutex_){};  ///< also while there is none
 

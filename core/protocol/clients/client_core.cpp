@@ -49,6 +49,7 @@ void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
   leave_silent();
   keep_connected();
   choose_gateway();
+  send_publications();
   if (any_usable() != 0) {
     for (auto& request : std::exchange(waiting_, {})) route(std::move(request));
   }
@@ -62,14 +63,15 @@ void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
 }
 
 std::size_t ClientCore::open_requests() const {
-  return calls_.size() + waiting_.size() + later_.size() + ways_.held();
+  return calls_.size() + waiting_.size() + later_.size() + ways_.held() +
+         (gateway_ == 0 ? publications_.waiting() : 0);
 }
 
 bool ClientCore::has_unconfirmed() const {
   const auto one_way = [](const ClientRequest& request) { return !request.answer; };
   bool held = false;
   ways_.each_held([&](const ClientRequest& request) { held = held || one_way(request); });
-  return held || (!over_ && std::ranges::any_of(waiting_, one_way)) ||
+  return held || (!over_ && (publications_.waiting() > 0 || std::ranges::any_of(waiting_, one_way))) ||
          std::ranges::any_of(links_, [](const auto& link) { return link.second.one_way; });
 }
 
@@ -104,6 +106,10 @@ void ClientCore::send_batch(MessageBatch& batch) {
 }
 
 void ClientCore::route(ClientRequest request) {
+  if (ClientPublications::takes(request)) {
+    publications_.add(std::move(request.content.body));
+    return send_publications();
+  }
   if (request.deadline <= now_)
     return fail(std::move(request),
                 {ErrorCode::refused, "no route to the child was found in time; nothing was sent"});
@@ -250,6 +256,7 @@ void ClientCore::on_frame(Time now, LinkId id, std::string_view frame) {
   if (!greeted) found->second.greeted = now_;
   found->second.silence.heard();
   if (session.idle()) found->second.one_way = false;
+  if (open_session(id) && session.idle()) publications_.on_acknowledged(id, last_number_);
   take_replies(id);
   if (session.leaving() && !one_node_) retire(id);
   if (session.state() == ClientSession::State::ended)
@@ -291,6 +298,7 @@ void ClientCore::on_drain_reply(Open question, const CallReply& reply) {
 
 /// The answer keeps its code as first byte: a start that was done in part has both a code and a value.
 void ClientCore::on_admin_reply(AdminReply reply) {
+  if (publications_.on_reply(reply.request)) return;
   if (reply.request == members_request_ && members_request_ != 0) {
     members_request_ = 0;
     if (reply.code == 0) on_members(reply.body);
@@ -320,6 +328,7 @@ void ClientCore::drop(LinkId id, const Error& why) {
     addresses_.answered(found->second.endpoint);
   const auto died = why.code == ErrorCode::node_down ? found->second.session.node() : NodeId();
   links_.erase(found);
+  publications_.on_link_end(id);
   if (gateway_ == id) {
     gateway_ = 0;
     over_ = one_node_;

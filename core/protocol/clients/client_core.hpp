@@ -14,6 +14,7 @@
 #include "core/protocol/clients/child_routes.hpp"
 #include "core/protocol/clients/client_addresses.hpp"
 #include "core/protocol/clients/client_calls.hpp"
+#include "core/protocol/clients/client_publications.hpp"
 #include "core/protocol/clients/client_session.hpp"
 #include "core/protocol/clients/heard_topics.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
@@ -67,8 +68,11 @@ class ClientCore {
   Time next_deadline() const;
   /// A node has answered the question for the others, or none is needed.
   bool knows_nodes() const { return one_node_ || members_answered_; }
-  /// Requests without an answer.
+  /// Requests without an answer. Publications count only while no node takes them.
   std::size_t open_requests() const;
+  ClientPublications& publications() { return publications_; }
+  /// Its one node is gone, so it will send nothing more.
+  bool is_over() const { return over_; }
   /// What became of each address. refused: none will ever let us in, timeout: one is there and says nothing.
   Error failure() const { return addresses_.failure(); }
   /// Some message that gets no answer is not known to be at a node: close() would lose it without a word.
@@ -137,6 +141,7 @@ class ClientCore {
   void drop(LinkId id, const Error& why);
   bool subscribe(LinkId id, std::uint64_t number);
   void subscribe_at_gateway();
+  void send_publications();
   void flush();
   void expire();
   void finish(const CallAnswer& answer, Result<Bytes> result);
@@ -169,6 +174,7 @@ class ClientCore {
   Time last_used_{};  ///< when a request came last
   ChildRoutes ways_{};
   ClientCalls calls_{};
+  ClientPublications publications_{};
   std::deque<ClientRequest> waiting_{};         ///< for a node
   std::multimap<Time, ClientRequest> later_{};  ///< calls that are sent again then
   std::uint64_t last_number_ = 0;

@@ -1,4 +1,4 @@
-// The part of ClientCore that subscribes, and passes on publications and losses.
+// The part of ClientCore that publishes and subscribes, and passes on publications and losses.
 #include <algorithm>
 #include <utility>
 
@@ -42,6 +42,12 @@ void ClientCore::subscribe_at_gateway() {
   auto& link = links_.at(gateway_);
   link.tells_topics = true;
   link.session.request({subscribing_, "subscribe", encode(heard_.resume(link.greeted))});
+}
+
+void ClientCore::send_publications() {
+  if (publications_.waiting() == 0 || !usable(gateway_)) return;
+  auto& link = links_.at(gateway_);
+  if (publications_.send(now_, gateway_, link.session, last_number_)) link.one_way = true;
 }
 
 void ClientCore::take_news(Link& link) {

@@ -168,6 +168,15 @@ struct MissedArgs {
   std::uint64_t count = 0;
   PROCESSHUB_FIELDS(count)
 };
+/// At most so many publications of a client may have reached no node. The topic and message are those of one
+/// of them, and prove the right to publish.
+struct LostArgs {
+  std::string topic{};
+  std::string message{};
+  bool reliable = false;
+  std::uint64_t count = 0;
+  PROCESSHUB_FIELDS(topic, message, reliable, count)
+};
 /// To all children with the tag.
 struct BroadcastArgs {
   std::string tag{};
