@@ -101,16 +101,32 @@ Subscriptions::Subscriptions(std::span<const DurableSubscription> all) : rules_(
   }
 }
 
-std::vector<const Subscriptions::Rule*> Subscriptions::matching(std::string_view topic,
-                                                                std::string_view message) const {
+template <class Accepts>
+std::vector<const Subscriptions::Rule*> Subscriptions::find(std::string_view topic, Accepts accepts) const {
   std::vector<const Rule*> found;
   for (std::size_t length = 0; length <= topic.size() && !rules_.empty(); ++length) {
     if (length != 0 && length != topic.size() && topic[length - 1] != '.') continue;
     for (auto [next, end] = by_prefix_.equal_range(topic.substr(0, length)); next != end; ++next)
-      if (const auto& rule = rules_[next->second]; rule.matches(topic, message)) found.push_back(&rule);
+      if (const auto& rule = rules_[next->second]; accepts(rule)) found.push_back(&rule);
   }
   std::ranges::sort(found);
   return found;
+}
+
+std::vector<const Subscriptions::Rule*> Subscriptions::matching(std::string_view topic,
+                                                                std::string_view message) const {
+  return find(topic, [&](const Rule& rule) { return rule.matches(topic, message); });
+}
+
+std::vector<const Subscriptions::Rule*> Subscriptions::skipping(std::string_view topic,
+                                                                std::string_view message) const {
+  auto others = find(topic, [&](const Rule& rule) {
+    return rule.written().message != message && topic_matches(rule.pattern(), topic);
+  });
+  if (others.empty()) return others;
+  for (const auto* taker : matching(topic, message))
+    std::erase_if(others, [taker](const Rule* rule) { return rule->written().to == taker->written().to; });
+  return others;
 }
 
 Result<CopiesPtr> Subscriptions::copies_of(std::string_view topic, std::string_view message,

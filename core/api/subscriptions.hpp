@@ -58,6 +58,8 @@ class Subscriptions {
   const std::vector<Rule>& rules() const { return rules_; }
   /// The rules that match, in their order. It tries only those whose leading tokens fit the topic.
   std::vector<const Rule*> matching(std::string_view topic, std::string_view message) const;
+  /// The rules whose topic matches, and whose receiver gets no copy because no rule for it has the message.
+  std::vector<const Rule*> skipping(std::string_view topic, std::string_view message) const;
   /// The names of the messages that may be stored.
   std::vector<std::string> messages() const;
   /// An error: a receiver's id or the stored body is too long, so nothing may be published.
@@ -65,6 +67,10 @@ class Subscriptions {
                               detail::LabelledBody labelled) const;
 
  private:
+  /// Of the rules whose leading tokens fit the topic, in their order.
+  template <class Accepts>
+  std::vector<const Rule*> find(std::string_view topic, Accepts accepts) const;
+
   std::vector<Rule> rules_;
   /// The index of each rule, by the text of its pattern before the first wildcard.
   std::multimap<std::string, std::size_t, std::less<>> by_prefix_{};

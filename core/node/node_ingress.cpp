@@ -1,6 +1,7 @@
 #include "core/node/node_ingress.hpp"
 
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -199,13 +200,46 @@ Result<void> NodeIngress::tell(protocol::Event event) {
 /// A durable worker's publication waits for its save, and cannot be refused then.
 Result<void> NodeIngress::publish(event::PublishTopic publication,
                                   processhub::detail::LabelledBody labelled) {
+  if (home_.left()) return HomeProcess::error();
   auto copies =
       node_.subscriptions->copies_of(publication.topic, publication.message, publication.body, labelled);
   if (!copies) return copies.error();
   publication.copies = std::move(*copies);
-  if (const auto* gate = node_.core.publish_gate(); gate != nullptr && DurableLife::current() == nullptr)
-    if (auto admitted = gate->admit(publication.reliable); !admitted) return admitted;
+  const bool is_held = DurableLife::current() != nullptr;
+  if (const auto* gate = node_.core.publish_gate()) {
+    if (auto admitted = is_held ? Result<void>() : gate->admit(publication.reliable); !admitted)
+      return admitted;
+    if (auto reserved = gate->admit(publication.copies, CopyBudget::kProgram); !reserved) return reserved;
+  }
+  if (is_held) return publish_accepted(std::move(publication)), Result<void>();
   return tell(std::move(publication));
+}
+
+void NodeIngress::publish_from_worker(event::PublishTopic&& publication) {
+  if (const auto* gate = node_.core.publish_gate())
+    if (const auto reserved = gate->admit(publication.copies, CopyBudget::kWorker); !reserved)
+      throw std::runtime_error("publish: " + reserved.error().message);
+  publish_accepted(std::move(publication));
+}
+
+/// The CopyBudget bounds the publications that have copies, so the queue need not.
+void NodeIngress::publish_accepted(protocol::Event&& publication) {
+  if (auto* life = DurableLife::current())
+    return life->hold([this](protocol::Event&& later) { publish_accepted(std::move(later)); },
+                      std::move(publication));
+  const auto cost =
+      get<event::PublishTopic>(publication).copies ? kUnlimited : QueueCost{body_size(publication)};
+  Command command{std::move(publication)};
+  const auto pushed = push(command, LoopTraffic::kNone, cost);
+  if (pushed) return;
+  const auto& dropped = get<event::PublishTopic>(command.event);
+  check_sent(dropped.topic, {}, pushed);
+  const auto* gate = node_.core.publish_gate();
+  if (gate == nullptr || pushed.error().code != ErrorCode::overloaded ||
+      !gate->note_dropped(dropped.reliable))
+    return;
+  Command notice{event::PublicationsDropped{LossPlace::link}};
+  [[maybe_unused]] const auto noticed = push(notice, LoopTraffic::kNone, kUnlimited);
 }
 
 Result<void> NodeIngress::push_event(Command& command, QueueCost cost) {

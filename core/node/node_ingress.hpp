@@ -25,9 +25,11 @@ class NodeIngress {
   void ask(protocol::Token token, protocol::Event event, Answer answer);
   /// An event that gets no answer.
   Result<void> tell(protocol::Event event);
-  /// For the program, which can be refused while another node is behind.
+  /// For the program, which can be refused while another node or the store is behind.
   Result<void> publish(protocol::event::PublishTopic publication,
                        processhub::detail::LabelledBody labelled = {});
+  /// Throws std::runtime_error if too many copies for durable subscriptions wait for the store.
+  void publish_from_worker(protocol::event::PublishTopic&& publication);
 
   // No limit applies to these two, because the core must receive them.
   /// From a worker's life cycle, from the store, or from the hub itself.
@@ -50,6 +52,8 @@ class NodeIngress {
                                LoopTraffic::Bucket bucket, bool has_low_priority);
   void hold_call(DurableLife& life, OutgoingMessage&& message, CallAnswer answer);
   void hold_cast(DurableLife& life, OutgoingMessage&& message);
+  /// For a publisher that cannot be refused any more. The subscribers get a report if it is dropped.
+  void publish_accepted(protocol::Event&& publication);
   /// `command` is untouched if this fails.
   Result<void> push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost, bool has_low_priority);
   Result<void> push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost) {

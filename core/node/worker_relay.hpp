@@ -16,10 +16,9 @@ class WorkerRelay : public WorkerEvents {
   explicit WorkerRelay(NodeIngress* node) : to_(node) {}
 
   void on_event(protocol::Event&& event) override {
-    const auto* publication = get_if<protocol::event::PublishTopic>(&event);
-    if (publication == nullptr) return to_->report(std::move(event));
-    const auto topic = publication->topic;
-    to_->check_sent(topic, {}, to_->tell(std::move(event)));
+    auto* publication = get_if<protocol::event::PublishTopic>(&event);
+    publication != nullptr ? to_->publish_from_worker(std::move(*publication))
+                           : to_->report(std::move(event));
   }
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) final { to_->answer(to, std::move(answer)); }
   void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, const To& to) final {

@@ -212,7 +212,9 @@ struct UnsubscribeTopic {
   std::uint64_t key = 0;
   std::string pattern{};  ///< empty: all of a program
 };
-/// A queue outside the event loop has dropped publications. This is only for the operator.
+/// A queue outside the event loop has dropped publications. This is only for the operator, except at the
+/// place `link`: then it was the command queue, the PublishGate has the counts, and all subscribers get a
+/// report.
 struct PublicationsDropped {
   LossPlace place = LossPlace::program;
   std::uint64_t count = 0;

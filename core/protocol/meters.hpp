@@ -103,6 +103,7 @@ struct Meters {
   std::uint64_t entities_expired = 0;
   std::uint64_t publications = 0;  ///< that this node has accepted
   std::uint64_t publications_refused = 0;
+  std::uint64_t publications_skipped = 0;  ///< by a durable subscription that lacks their message
   std::uint64_t publications_to_clients = 0;
   std::array<std::uint64_t, kLossPlaces> publications_missed{};  ///< by LossPlace
   std::array<std::uint64_t, kLossPlaces> topic_gaps{};           ///< losses whose size is unknown

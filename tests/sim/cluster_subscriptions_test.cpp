@@ -108,4 +108,18 @@ TEST_CASE("durable subscriptions: a node without a store refuses to confirm whil
   CHECK(shop.publish("d").empty());
 }
 
+TEST_CASE("durable subscriptions: a node without a store counts the publications that may lack a copy") {
+  Shop shop;
+  shop.cluster.omit_store("d");
+  shop.boot("d");
+  shop.boot("c", "old");
+  shop.cluster.run_for(5s);
+  for (const auto* name : {"a", "d", "d"})
+    shop.cluster.node(name).submit(protocol::event::PublishTopic{"sales", "append", encode(Append{})});
+  shop.cluster.run_for(1s);
+  constexpr auto kStore = static_cast<std::size_t>(LossPlace::store);
+  CHECK(shop.cluster.node("a").meters().topic_gaps[kStore] == 0);
+  CHECK(shop.cluster.node("d").meters().topic_gaps[kStore] == 2);
+}
+
 }  // namespace cluster_subscriptions_test

@@ -13,6 +13,7 @@ namespace processhub::protocol {
 
 namespace {
 constexpr Duration kReadAgain = std::chrono::milliseconds(50);  // while a member has yet to write its rules
+constexpr std::size_t kMostLoggedSkips = 100;
 }  // namespace
 
 ClusterSubscriptions::ClusterSubscriptions(Context& context, Membership& membership)
@@ -159,6 +160,25 @@ Result<void> ClusterSubscriptions::check_complete() const {
               " lacks a durable subscription that the node " + std::string(unreadable_.name()) +
               " has; give all nodes the same [subscription] sections" +
               (membership_.is_up(unreadable_) ? "" : ", or remove that node with hubctl forget")};
+}
+
+/// A section may leave a message out on purpose, so that is no loss, and is logged only once.
+void ClusterSubscriptions::count_omissions(std::string_view topic, std::string_view message,
+                                           LossMeter& meter) {
+  if (unreadable_) meter.count(LossPlace::store, Missed(), "of the node " + std::string(unreadable_.name()));
+  if (current().rules().empty()) return;
+  const auto skipping = current().skipping(topic, message);
+  if (skipping.empty()) return;
+  ++ctx_.meters.publications_skipped;
+  for (const auto* rule : skipping) {
+    if (logged_skips_.size() >= kMostLoggedSkips) return;
+    const auto [skip, is_new] =
+        logged_skips_.emplace(describe_subscription(rule->written()), shortened(message));
+    if (is_new)
+      ctx_.log(LogPart::workers, LogLevel::warn,
+               "the durable " + skip->first + " skips the message '" + storable_text(skip->second) +
+                   "' on '" + storable_text(topic) + "': its section does not list that message");
+  }
 }
 
 void ClusterSubscriptions::list(std::vector<Concern>& out) const {

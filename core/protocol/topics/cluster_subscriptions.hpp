@@ -6,9 +6,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/protocol/membership/membership.hpp"
+#include "core/protocol/topics/loss_meter.hpp"
 #include "core/protocol/topics/subscription_note.hpp"
 
 namespace processhub::protocol {
@@ -22,6 +25,9 @@ class ClusterSubscriptions {
   bool is_behind() const { return is_behind_; }
   /// An error: a member that is up or expected has a subscription that this node cannot read.
   Result<void> check_complete() const;
+  /// For each publication of this node. Shows the operator the subscriptions that get no copy of it: those
+  /// that lack its message, and those that this node cannot read.
+  void count_omissions(std::string_view topic, std::string_view message, LossMeter& meter);
   /// The store knows that this node leaves, or need not.
   bool has_stored_leave() const { return own_.empty() || !uses_note() || stored_ == wanted_; }
 
@@ -52,6 +58,7 @@ class ClusterSubscriptions {
   SubscriptionNote wanted_{};
   std::set<NodeId> offering_{};  ///< the members that have subscriptions
   NodeId unreadable_{};          ///< one of them, which has a rule that this node cannot know
+  std::set<std::pair<std::string, std::string>> logged_skips_{};  ///< subscription and message
   bool is_behind_ = false;
   bool is_leaving_ = false;
   bool is_asking_ = false;

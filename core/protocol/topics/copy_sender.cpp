@@ -2,7 +2,6 @@
 
 #include "core/api/idempotency.hpp"
 #include "core/api/publishing.hpp"
-#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 #include "processhub/message.hpp"
@@ -11,12 +10,7 @@ namespace processhub::protocol {
 
 namespace {
 
-constexpr Duration kCopyPatience = std::chrono::hours(1);  // as for the send of a worker that is not durable
 constexpr std::uint64_t kMostWaitingBytes = 64U << 20;
-
-CallRequest send_of_copy(NodeId self, const DurableCopies& copies, const std::string& receiver) {
-  return {{std::string(kSendMessage), encode(SendEnvelope{copies.message, copies.body})}, self, 0, receiver};
-}
 
 /// The store deduplicates a send by its caller and number. A retry of the publication, at any node, must give
 /// each receiver's copy the same pair, and other copies another one.
@@ -26,28 +20,6 @@ CallNumberPtr number_of_copy(CallNumber number, const std::string& receiver) {
 }
 
 }  // namespace
-
-void CopySender::send(const DurableCopies& copies, const CallerPtr& caller) {
-  auto& ctx = parts_.ctx;
-  for (const auto& receiver : copies.receivers) {
-    auto on_end = [this, receiver, message = copies.message](const Result<Bytes>& stored) {
-      if (!stored) lose(receiver, message, stored.error());
-    };
-    if (has_ended_) {
-      on_end(Error{ErrorCode::stopped, "the hub has stopped"});
-      continue;
-    }
-    auto copy = send_of_copy(ctx.self(), copies, receiver);
-    copy.caller = caller;
-    parts_.calls.call_own(std::move(copy), ctx.now + kCopyPatience, std::move(on_end));
-  }
-}
-
-void CopySender::lose(const std::string& receiver, const std::string& message, const Error& why) {
-  parts_.meter.count(LossPlace::store, 1, receiver);
-  parts_.ctx.count_dead_letter(why.code);
-  parts_.ctx.hook(hook::DeadLetter{receiver, message, why.message});
-}
 
 Result<event::PublishTopic> CopySender::admit(const CallRequest& request) {
   auto args = decode<PublishArgs>(request.body);
@@ -118,6 +90,7 @@ void CopySender::finish(Confirmation& confirmation) {
 }
 
 void CopySender::tick() {
+  backlog_.tick();
   if (waiting_.empty() || !knows_subscriptions()) return;
   waiting_bytes_ = 0;
   for (auto& [request, until] : std::exchange(waiting_, {}))

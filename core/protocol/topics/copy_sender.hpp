@@ -9,7 +9,7 @@
 
 #include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/topics/cluster_subscriptions.hpp"
-#include "core/protocol/topics/loss_meter.hpp"
+#include "core/protocol/topics/copy_backlog.hpp"
 #include "core/protocol/topics/publish_gate.hpp"
 
 namespace processhub::protocol {
@@ -28,13 +28,13 @@ class CopySender {
   CopySender(Parts parts, std::function<void(event::PublishTopic&&)> publish)
       : parts_(parts), publish_(std::move(publish)) {}
 
-  /// Nobody waits for these copies, so one that fails is a dead letter.
-  void send(const DurableCopies& copies, const CallerPtr& caller);
-  void lose(const std::string& receiver, const std::string& message, const Error& why);
+  /// For the copies of a plain publication.
+  CopyBacklog& backlog() { return backlog_; }
   /// The call ph.publish. It is answered when all copies are stored.
   void confirm(CallRequest&& request, Time until);
   void tick();
-  void on_end() { has_ended_ = true; }
+  Time next_deadline() const { return backlog_.next_deadline(); }
+  void on_end() { backlog_.on_end(); }
 
  private:
   struct Confirmation {
@@ -54,7 +54,7 @@ class CopySender {
   const std::function<void(event::PublishTopic&&)> publish_;
   std::vector<std::pair<CallRequest, Time>> waiting_{};
   std::uint64_t waiting_bytes_ = 0;
-  bool has_ended_ = false;
+  CopyBacklog backlog_{parts_.ctx, parts_.calls, parts_.gate.copy_budget(), parts_.meter};
 };
 
 }  // namespace processhub::protocol

@@ -14,15 +14,17 @@ struct Words {
   const char* cause_of_gap;
 };
 constexpr std::array<Words, kLossPlaces> kWords{{
-    {"from", "its buffer for this node was full (topic_buffer_bytes), or the link was down",
+    {"from",
+     "its buffer for this node (topic_buffer_bytes) or its command queue was full, or the link was down",
      "it has left, or did not say which it has dropped"},
-    {"for the worker", "its mailbox was full (mailbox_limit, mailbox_bytes), or it has ended",
+    {"for the worker",
+     "its mailbox was full (mailbox_limit, mailbox_bytes), it has ended, or it could not read them",
      "it has moved, or was taken over"},
     {"for the program's subscription to", "its handler is too slow", "its handler is too slow"},
-    {"for the client", "it reads too slowly", "it has come from another node"},
+    {"for the client", "it reads too slowly", "it has come from another node, or has lost its connection"},
     {"for an event stream of", "it reads too slowly", "it has come from another node"},
-    {"for the durable receiver", "the store has not taken it, or the publisher's node lacks the subscription",
-     ""},
+    {"for the durable receiver", "the store has not taken it",
+     "this node cannot read that node's subscription, so it sends no copies"},
 }};
 
 }  // namespace

@@ -34,6 +34,22 @@ TopicHistory::Reading TopicHistory::read_after(TopicHad had) const {
   return reading;
 }
 
+/// A node passes publications to a client in the order of their arrival. So a client that has had a later one
+/// has also had the earlier ones, or a report.
+bool TopicHistory::may_lack_unknown_publisher(const std::vector<ClientHad>& had, Time since) const {
+  const auto complete_since = std::max(ctx_.began, others_.forgotten_until());
+  if (since > complete_since) return false;
+  std::map<std::pair<std::string_view, std::uint64_t>, std::uint64_t> orders;
+  for (const auto& one : had) orders[{one.name, one.incarnation}] = one.order;
+  bool has_had_later = false;
+  receiver_.each_publisher([&](NodeId publisher, const TopicReceiver::Position& /*at*/) {
+    const auto order = orders.find({publisher.name(), publisher.incarnation()});
+    const auto later = log_of(publisher).first_since(publisher, complete_since + Duration(1), 0);
+    has_had_later = has_had_later || (order != orders.end() && later != 0 && later <= order->second);
+  });
+  return !has_had_later;
+}
+
 void TopicHistory::forget(NodeId publisher) {
   others_.forget(publisher);
   lossy_.forget(publisher);

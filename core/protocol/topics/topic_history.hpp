@@ -31,6 +31,11 @@ class TopicHistory {
   /// The reliable publications after this one that have come here.
   Reading read_after(TopicHad had) const;
 
+  /// Whether a client that comes from another node may lack reliable publications of a publisher that this
+  /// node does not know: one that ended before this node's start, or that it has forgotten. `since`: of the
+  /// client's oldest pattern.
+  bool may_lack_unknown_publisher(const std::vector<ClientHad>& had, Time since) const;
+
   // -- for readers with a position, such as the event streams of the gateway
   void on(const event::AskTopicPosition& ask, const Membership& membership);
   ReplayOutcome replay(const CallRequest& call, const Membership& membership) const;

@@ -361,8 +361,12 @@ void add_topics(Builder& b, const MetricSources& from) {
   const auto& core = from.meters.core;
   b.counter("topic_published_total", "Publications that this node has accepted", core.publications);
   b.counter("topic_refused_total",
-            "Reliable publications that this node has refused because a peer was behind",
+            "Publications that this node has refused because a peer or the store was behind",
             core.publications_refused);
+  b.counter(
+      "topic_skipped_total",
+      "Publications of this node that match the topic of a durable subscription, but none of its messages",
+      core.publications_skipped);
   b.counter("topic_delivered_total",
             "Publications that this node has given to a handler or a client, once for each subscriber",
             from.workers.publications + from.program_topics.delivered + core.publications_to_clients);

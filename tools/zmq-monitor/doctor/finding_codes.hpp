@@ -19,8 +19,11 @@ inline constexpr auto kFindingCodes = std::to_array<FindingCodes>({
     {"outcomes", "gateway_fails", "many HTTP requests get one error status, or any of several"},
     {"limits", "publications_lost publications_uncertain publications_refused",
      "in the last minute, publications were lost; subscribers got an inexact report, which is never an "
-     "alarm; reliable ones were "
-     "refused"},
+     "alarm; publications were refused"},
+    {"limits", "publications_skipped",
+     "in the last minute, publications matched the topic of a durable subscription, but none of its "
+     "messages. "
+     "It is never an alarm"},
     {"limits", "log_lines_lost queries_fail key_reused children_displaced",
      "the same for log lines, queries of views, idempotency keys used for another message, and durable "
      "children that another node has claimed"},
