@@ -130,6 +130,7 @@ void ClientCore::on_members(const Bytes& body) {
   for (auto& [id, link] : links_) {
     const auto member = members_.find(link.session.node());
     if (member == members_.end() || member->second.stays) continue;
+    if (id == gateway_ && subscribes_) continue;  // it sends `leaving` itself, when the backlog has arrived
     retire(id);
   }
   if (gateway_ != 0 && !usable(gateway_)) choose_gateway();

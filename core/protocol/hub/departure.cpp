@@ -126,7 +126,7 @@ bool Departure::is_ready() {
 /// Those up to the end of its last worker. The program may go on sending for ever.
 bool Departure::has_stored_sends() {
   if (!last_send_) last_send_ = calls_.sends().last();
-  return calls_.sends().has_ended_up_to(*last_send_);
+  return topics_.copies().backlog().has_ended_earlier_copies() && calls_.sends().has_ended_up_to(*last_send_);
 }
 
 /// The same for events. Those that a lock holds back become dead letters, because nobody need release it.

@@ -32,13 +32,22 @@ Result<void> ClientFeeds::subscribe(std::uint64_t client, const AdminRequest& re
   if (!args->change) tree_.remove_all(subscriber);
   for (const auto& pattern : args->gone) tree_.remove(subscriber, pattern);
   for (const auto& pattern : args->patterns) tree_.add(subscriber, pattern);
-  if (resumes && Duration(std::ranges::max(args->ages)) > links_.greeted(client) - ctx_.began)
-    older_than_node_.insert(client);
+  if (resumes) note_earlier_time(client, *args);
   if (const auto behind = catch_ups_.find(client); behind != catch_ups_.end())
     behind->second.want(tree_.patterns_of(subscriber), ctx_.now);
   else if (resumes)
     catch_ups_.try_emplace(client, *args, links_.greeted(client));
   return {};
+}
+
+void ClientFeeds::note_earlier_time(std::uint64_t client, const SubscribeArgs& args) {
+  const auto greeted = links_.greeted(client);
+  const Duration age(std::ranges::max(args.ages));
+  if (age > greeted - ctx_.began) older_than_node_.insert(client);
+  if (!history_.may_lack_unknown_publisher(args.had, greeted - std::clamp(age, Duration::zero(), greeted)))
+    return;
+  meter_.count(LossPlace::client, Missed(), links_.name_of(client));
+  push(client, TopicGap::of({.reliable = true}));
 }
 
 Result<void> ClientFeeds::count_missed(std::uint64_t client, const AdminRequest& request) {

@@ -57,6 +57,8 @@ class ClientFeeds {
     Losses repeats{};  ///< for `missed`; the outbox makes the reports
   };
 
+  /// Of a client that comes from another node: its subscription may be older than what this node knows.
+  void note_earlier_time(std::uint64_t client, const SubscribeArgs& args);
   /// With room for one more entry.
   Outbox& outbox_of(std::uint64_t client);
   void push(std::uint64_t client, const TopicLog::Item& publication);

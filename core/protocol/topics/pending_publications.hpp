@@ -26,8 +26,8 @@ class PendingPublications {
   // They follow the last publication of their node.
   struct Left {};
   struct Forgotten {};
-  using Content = std::variant<event::PublishTopic, TopicNews, TopicReplay, TopicMark, Left, Forgotten,
-                               event::AskTopicPosition>;
+  using Content = std::variant<event::PublishTopic, TopicGap, TopicNews, TopicReplay, TopicMark, Left,
+                               Forgotten, event::AskTopicPosition>;
   struct Entry {
     Source source{};
     Time came{};

@@ -33,10 +33,8 @@ TopicNews TopicSender::number(event::PublishTopic&& e) {
   return news;
 }
 
-void TopicSender::send(const TopicLog::Item& publication) {
-  if (ctx_.tap != nullptr && !ctx_.identity.pub_endpoint.empty())
-    ctx_.tap->note(
-        {Hop::sent, "topic", {}, {}, publication->message, publication->topic, 0, publication->body});
+template <class Entry>
+void TopicSender::push_for_all(const Entry& entry) {
   const auto limit = ctx_.config.topic_buffer_bytes;
   for (auto& known : feeds_) {
     const auto peer = known.first;
@@ -44,8 +42,20 @@ void TopicSender::send(const TopicLog::Item& publication) {
     wake(peer, feed);
     feed.outbox.make_room(feed.is_down ? limit / 4 : limit,
                           [&](const TopicMessage&) { note_drop(peer, feed); });
-    feed.outbox.push(publication);
+    feed.outbox.push(entry);
   }
+}
+
+void TopicSender::send(const TopicLog::Item& publication) {
+  if (ctx_.tap != nullptr && !ctx_.identity.pub_endpoint.empty())
+    ctx_.tap->note(
+        {Hop::sent, "topic", {}, {}, publication->message, publication->topic, 0, publication->body});
+  push_for_all(publication);
+}
+
+void TopicSender::send(const TopicGap& gap) {
+  has_sent_gap_ = true;
+  push_for_all(gap);
 }
 
 /// Without a session its limit is unknown, so gaps must fit the smallest one.

@@ -25,6 +25,8 @@ class TopicSender {
 
   TopicNews number(event::PublishTopic&& publication);
   void send(const TopicLog::Item& publication);
+  /// For accepted publications that were lost before they got an order.
+  void send(const TopicGap& gap);
   /// In each turn, before the links are flushed.
   void flush() {
     if (!busy_.empty()) flush_busy();
@@ -74,7 +76,9 @@ class TopicSender {
     std::uint64_t longest_message = 0;
   };
 
-  bool has_published() const { return reliable_ + lossy_ > 0; }
+  bool has_published() const { return reliable_ + lossy_ > 0 || has_sent_gap_; }
+  template <class Entry>
+  void push_for_all(const Entry& entry);
   Feed& open(NodeId peer);
   void add_backlog(NodeId peer);
   void wake(NodeId peer, Feed& feed);
@@ -93,6 +97,7 @@ class TopicSender {
   std::array<HashMap<std::string, std::uint64_t>, 2> numbers_{};  ///< by topic; lossy, then reliable
   std::uint64_t lossy_ = 0;
   std::uint64_t reliable_ = 0;
+  bool has_sent_gap_ = false;
   std::map<NodeId, std::unique_ptr<Feed>> feeds_{};  ///< of all peers that were met; null until it publishes
   std::map<NodeId, Feed*> busy_{};                   ///< with something to send, or to be acknowledged
   PublishGate gate_{};

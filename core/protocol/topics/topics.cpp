@@ -8,6 +8,15 @@
 
 namespace processhub::protocol {
 
+namespace {
+
+bool is_msgpack_map(std::string_view bytes) {
+  const unsigned first = bytes.empty() ? 0U : static_cast<unsigned char>(bytes.front());
+  return (first & 0xf0U) == 0x80 || first == 0xde || first == 0xdf;
+}
+
+}  // namespace
+
 Topics::Topics(Context& context, Links& links, Membership& membership, Supervisor& supervisor,
                CallRouter& calls)
     : ctx_(context),
@@ -28,10 +37,12 @@ void Topics::on(event::PublishTopic&& e) {
     ctx_.log(LogPart::clients, LogLevel::warn, done.error().message);
 }
 
-Result<void> Topics::publish(event::PublishTopic&& e, std::uint64_t client) {
+Result<void> Topics::publish(event::PublishTopic&& e, std::uint64_t client, std::function<void()> on_stored) {
   if (auto good = check_publication(e.topic, e.message, e.body); !good) return good;
-  if (const auto copies = std::move(e.copies))
-    copies_.send(*copies, client != 0 ? links_.clients().caller_of(client) : nullptr);
+  if (e.copies)
+    copies_.backlog().add(std::move(e.copies), client != 0 ? links_.clients().caller_of(client) : nullptr,
+                          std::move(on_stored));
+  subscriptions_.count_omissions(e.topic, e.message, meter_);
   ++ctx_.meters.publications;
   take({ctx_.self(), client}, std::move(e));
   return {};
@@ -48,15 +59,28 @@ void Topics::on(const event::UnsubscribeTopic& e) {
 }
 
 void Topics::on(const event::PublicationsDropped& e) {
-  meter_.count(e.place, e.count, e.subscriber);
-  tree_.count_dropped_on(e.subscriber, e.count);
+  if (e.place != LossPlace::link) {
+    meter_.count(e.place, e.count, e.subscriber);
+    return tree_.count_dropped_on(e.subscriber, e.count);
+  }
+  for (const bool reliable : {false, true}) {
+    const auto count = sender_.gate().take_dropped(reliable);
+    meter_.count(LossPlace::link, count, ctx_.self().str());
+    if (count != 0) lose_unpublished(reliable, count);
+  }
+}
+
+/// The report is inexact, because a gap without orders is not deduplicated.
+void Topics::lose_unpublished(bool reliable, std::uint64_t count, std::uint64_t client) {
+  take({ctx_.self(), client}, TopicGap::of({{}, ctx_.self(), count, reliable, false}));
 }
 
 bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
+  if (request.verb == "publish") return on_client_publish(client, request), true;
   const bool subscribe = request.verb == "subscribe";
-  const bool publishes = request.verb == "publish";
-  if (!subscribe && !publishes && request.verb != "missed") return false;
-  const auto done = publishes   ? on_client_publish(client, request)
+  const bool has_lost = request.verb == "lost";
+  if (!subscribe && !has_lost && request.verb != "missed") return false;
+  const auto done = has_lost    ? on_client_loss(client, request)
                     : subscribe ? clients_.subscribe(client, request)
                                 : clients_.count_missed(client, request);
   auto reply = reply_to(request, done);
@@ -65,21 +89,56 @@ bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
   return true;
 }
 
-Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& request) {
+Result<event::PublishTopic> Topics::read_publication(std::uint64_t client, const AdminRequest& request) {
   auto args = decode<PublishArgs>(request.args);
   if (!args) return args.error();
   if (auto may = links_.clients().authorize(client, MessageVerb::publish, args->topic, args->message); !may)
-    return may;
-  if (auto good = check_topic(args->topic); !good) return good;
+    return may.error();
+  if (auto good = check_publication(args->topic, args->message, args->body); !good) return good.error();
   auto copies = subscriptions_.current().copies_of(
       args->topic, args->message, args->body, processhub::detail::LabelledBody::of_encoded(args->labelled));
   if (!copies) {  // the C++ client does not wait for the answer
-    copies_.lose(args->topic, args->message, copies.error());
+    copies_.backlog().lose(args->topic, args->message, copies.error());
     return copies.error();
   }
-  return publish({std::move(args->topic), std::move(args->message), std::move(args->body), args->reliable,
-                  std::move(*copies)},
-                 client);
+  return event::PublishTopic{std::move(args->topic), std::move(args->message), std::move(args->body),
+                             args->reliable, std::move(*copies)};
+}
+
+/// A client that sends a map passes the answer to its caller, so it is refused while the store is behind. The
+/// C++ client sends a list, and its publish() has already succeeded: a late answer slows it down instead.
+void Topics::on_client_publish(std::uint64_t client, const AdminRequest& request) {
+  const auto answer = [this, client, number = request.request](const Result<void>& done) {
+    links_.clients().send(client, reply_to({number}, done));
+  };
+  auto publication = read_publication(client, request);
+  if (!publication) return answer(publication.error());
+  auto& copies = publication->copies;
+  if (!copies || is_msgpack_map(request.args)) {
+    const auto admitted = sender_.gate().admit(copies, CopyBudget::kProgram);
+    return answer(admitted ? publish(std::move(*publication), client) : admitted);
+  }
+  auto& budget = sender_.gate().copy_budget();
+  const bool is_behind = !budget.check(*copies, CopyBudget::kProgram);
+  if (const auto reserved = budget.reserve(copies, CopyBudget::kPacedClient); !reserved) {
+    for (const auto& receiver : copies->receivers)
+      copies_.backlog().lose(receiver, copies->message, reserved.error());
+    copies = nullptr;
+  }
+  if (!copies || !is_behind) return answer(publish(std::move(*publication), client));
+  if (const auto done = publish(std::move(*publication), client, [answer] { answer({}); }); !done)
+    answer(done);
+}
+
+Result<void> Topics::on_client_loss(std::uint64_t client, const AdminRequest& request) {
+  const auto args = decode<LostArgs>(request.args);
+  if (!args) return args.error();
+  if (auto may = links_.clients().authorize(client, MessageVerb::publish, args->topic, args->message); !may)
+    return may;
+  meter_.count(LossPlace::client, Missed(), links_.clients().name_of(client));
+  lose_unpublished(args->reliable, std::min<std::uint64_t>(args->count, UINT32_MAX),
+                   client);  // sums must not overflow
+  return {};
 }
 
 // -- pacing
@@ -214,7 +273,7 @@ void Topics::tick() {
 
 Time Topics::next_deadline() const {
   return std::min({receiver_.next_deadline(), workers_.next_deadline(), clients_.next_deadline(),
-                   meter_.next_deadline(), subscriptions_.next_deadline()});
+                   meter_.next_deadline(), subscriptions_.next_deadline(), copies_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

@@ -73,6 +73,7 @@ class Topics {
   std::size_t pass_on_oldest();
   // They take the content.
   void pass_on(NodeId from, Time came, event::PublishTopic& publication);
+  void pass_on(NodeId /*from*/, Time /*came*/, const TopicGap& own) { lose(own), sender_.send(own); }
   void pass_on(NodeId from, Time /*came*/, TopicNews& news) { receiver_.on(from, std::move(news)); }
   void pass_on(NodeId from, Time /*came*/, TopicReplay& replay) { receiver_.on(from, std::move(replay)); }
   void pass_on(NodeId from, Time /*came*/, const TopicMark& mark) { receiver_.on(from, mark); }
@@ -84,9 +85,15 @@ class Topics {
     history_.on(ask, membership_);
   }
 
-  /// `client`: 0 for this process.
-  Result<void> publish(event::PublishTopic&& publish, std::uint64_t client = 0);
-  Result<void> on_client_publish(std::uint64_t client, AdminRequest& request);
+  /// `client`: 0 for this process. `on_stored` may be empty. It is called when the copies for durable
+  /// subscriptions have ended.
+  Result<void> publish(event::PublishTopic&& publish, std::uint64_t client = 0,
+                       std::function<void()> on_stored = {});
+  void on_client_publish(std::uint64_t client, const AdminRequest& request);
+  Result<event::PublishTopic> read_publication(std::uint64_t client, const AdminRequest& request);
+  Result<void> on_client_loss(std::uint64_t client, const AdminRequest& request);
+  /// At most `count` accepted publications have not come as far as publish(). All nodes report that.
+  void lose_unpublished(bool reliable, std::uint64_t count, std::uint64_t client = 0);
   void deliver(NodeId publisher, TopicNews&& news);
   void fan_out(const Subscribers& subscribers, const std::shared_ptr<NumberedTopic>& publication);
   void lose(const TopicGap& gap);
