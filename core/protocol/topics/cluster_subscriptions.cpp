@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
