@@ -69,7 +69,7 @@ TEST_CASE(
   Audience cluster(10, "turn_share=2 turn_delay_max=2ms");
   REQUIRE(cluster.start("a", {{.id = "idle", .type = "reader"}}));
   int accepted = 0;
-  for (Result<void> last; last && accepted < 5'000; cluster.run_for(100us))
+  for (Result<void> last; last && accepted < 5'000; cluster.run_for(1ms))
     if ((last =
              cluster.publish("a", "numbers", Numbered{accepted + 1, Bytes(10'000, 'x')}, {.reliable = true})))
       ++accepted;
