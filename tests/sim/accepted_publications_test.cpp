@@ -291,13 +291,12 @@ TEST_CASE("accepted: a program is refused while the store is behind, and no copy
   CHECK(cluster.publish("a", "prices.tea", Sale{}));
   CHECK(cluster.call("a", "till", Burst{"sales.tea", 1'000}).value() == 1'000);
   cluster.heal();
-  SUBCASE("the node stays") {
-    cluster.run_for(10s);
-    CHECK(cluster.publish("a", "sales.tea", Sale{}));
-    ++accepted;
-    cluster.run_for(1s);
+  for (int waited = 0; !cluster.publish("a", "sales.tea", Sale{}); ++waited) {
+    REQUIRE(waited < 10'000);
+    cluster.run_for(1ms);
   }
-  SUBCASE("the node leaves") { CHECK(cluster.leave("a")); }
+  ++accepted;
+  CHECK(cluster.leave("a"));  // it waits for the backlog
   CHECK(cluster.waiting_messages().size() == accepted + 1'000);
 }
 

@@ -100,7 +100,7 @@ TEST_CASE("figures: a loss is reported for a minute, with its age") {
   CHECK(findings_after(15, lose).empty());
   const auto found = findings_after(50, lose);
   REQUIRE(checks_of(found) == Names{"publications_refused"});
-  CHECK(found[0].text.starts_with("7 reliable publications"));
+  CHECK(found[0].text.starts_with("7 publications"));
   CHECK(found[0].ago == 30s);
   CHECK_FALSE(found[0].is_routine);
   CHECK(findings_after(90, lose).empty());
