@@ -166,8 +166,8 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
 
   // -- written under the shard lock, read by any thread
   std::atomic<bool> stopping{false};
-  std::atomic<std::uint32_t> handled{0};  ///< messages; only the turn writes it; wraps
   FreezeOrder freeze{};
+  std::atomic<std::uint32_t> handled{0};          ///< messages; only the turn writes it; wraps
   std::atomic<std::uint16_t> changes_waiting{0};  ///< merges and changes of role, which precede a freeze
 
   // -- shard lock
@@ -178,7 +178,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool with_mail : 1 = false;          ///< in that list of its shard
   bool direct : 1 = false;             ///< it takes messages from any thread: it is up, and does not stop
   InlineRecord inlines{};              ///< changed in turns, read while idle
-  std::uint32_t sender_paused_at = 0;  ///< turn; `handled` when it last let mail gather in vain
+  std::uint16_t sender_paused_at = 0;  ///< turn; `handled` / 16 when it last let mail gather in vain
   BusyMark busy{};                     ///< written in turns, read by any thread
 };
 

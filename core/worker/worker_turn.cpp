@@ -251,8 +251,10 @@ void WorkerTurn::begin_share() { share_began_at_ = engine_.executor().now(); }
 /// Not for a durable worker, whose answers wait for the end of the turn. And not soon after a sender has
 /// paused: that one may wait for its answers each time.
 void WorkerTurn::await_more() {
-  const auto handled = cell_->handled.load(std::memory_order_relaxed);
-  if (cell_->durable() != nullptr || handled - cell_->sender_paused_at < kStream) return;
+  constexpr std::uint32_t kUnit = 16;  // messages, so that two bytes seldom wrap
+  const auto handled = static_cast<std::uint16_t>(cell_->handled.load(std::memory_order_relaxed) / kUnit);
+  const auto since_pause = static_cast<std::uint16_t>(handled - cell_->sender_paused_at);
+  if (cell_->durable() != nullptr || since_pause < kStream / kUnit) return;
   if (!engine_.executor().let_mail_gather(*cell_, *runner_)) cell_->sender_paused_at = handled;
 }
 
