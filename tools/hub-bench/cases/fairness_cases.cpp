@@ -39,6 +39,7 @@ void measure_burst(Bench& bench) {
 
 void measure_neighbours(Bench& bench) {
   constexpr std::uint32_t kHandlerMs = 5;
+  constexpr double kCallsPerSecond = 47;  // so that the worker is idle, and not in step with the handlers
   constexpr std::uint32_t kBusyForEachThread = 8;
   const auto busy = kBusyForEachThread * std::max(2U, std::thread::hardware_concurrency());
   Cluster cluster(1);
@@ -48,11 +49,8 @@ void measure_neighbours(Bench& bench) {
   std::vector<double> medians;
   std::vector<double> tails;
   for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
-    const auto times = node.ask({{"do", "blocking_calls"},
-                                 {"id", fmt::format("w-{}", busy)},
-                                 {"handler", "pool"},
-                                 {"typed", true},
-                                 {"count", bench.amount(300)}});
+    const auto times = node.ask(
+        {{"do", "steady_calls"}, {"workers", 1}, {"rate", kCallsPerSecond}, {"count", bench.amount(200)}});
     medians.push_back(times.at("median").get<double>() / 1e6);
     tails.push_back(times.at("p99").get<double>() / 1e6);
   }

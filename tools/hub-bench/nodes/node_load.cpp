@@ -303,10 +303,10 @@ Json NodeProgram::burst(const Json& command) {
   return Json::object();
 }
 
-/// {workers, ms}: keeps so many workers busy from now on.
+/// {workers, ms}: keeps so many workers busy from now on, beginning with "w-1".
 Json NodeProgram::toil(const Json& command) {
   for (std::size_t i = 0; i < command.at("workers").get<std::size_t>(); ++i)
-    if (const auto sent = hub_->cast(busy_id(i), Toil{command.at("ms")}); !sent)
+    if (const auto sent = hub_->cast(busy_id(i + 1), Toil{command.at("ms")}); !sent)
       throw std::runtime_error("cast: " + sent.error().message);
   return Json::object();
 }
