@@ -122,6 +122,7 @@ TEST_CASE("reminders: a retry does not set back a series that has gone on") {
 TEST_CASE("reminders: more than one turn takes are due, and all run once, in order") {
   ph::testing::Cluster cluster({.types = ph::WorkerTypes{}.add<Debtor>("debtor")});
   cluster.add_nodes({"a"});
+  cluster.run_for(1s);  // a simulated wall clock begins too early for times in the past
   REQUIRE(cluster.ensure("a", {{.id = "d", .type = "debtor", .durable = true}}));
   cluster.run_for(1s);
   std::vector<int> all(Debtor::kBills);
