@@ -52,12 +52,17 @@ class TurnScope {
   const RunningCode outer_;
 };
 
-/// A report of a loss would be posted again if it were dropped.
-[[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
-  const Error why{ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
-                                          cell.describe() + " is not durable"};
+/// A publication is reported as missed. A report of a loss would be posted again if it were dropped.
+[[gnu::cold]] void refuse_message(const WorkerCell& cell, protocol::PostedMessage& message,
+                                  const Error& why) {
   if (message.topic() != nullptr) return cell.engine().drop_message(cell, message, why);
   cell.engine().discard(cell.id(), message, why);
+}
+
+[[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
+  refuse_message(cell, message,
+                 {ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
+                                          cell.describe() + " is not durable"});
 }
 
 [[gnu::cold]] void note_work(WorkerCell& cell, const protocol::PostedMessage& message) {
@@ -357,7 +362,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
   if (handler != nullptr && message.content().size() > kMostStrayValues) [[unlikely]]
     if (const auto fits = check_message_body(*handler, message.content()); !fits)
-      return engine_.discard(cell_->id(), message, fits.error()), true;
+      return refuse_message(*cell_, message, fits.error()), true;
   const bool is_call = !message.shared && wants_answer(message);
   if (cell_->durable() != nullptr) {
     if (message.kind() == MessageKind::answer)

@@ -45,6 +45,10 @@ class ConnectionsTest(OrdersTest):
         with urllib.request.urlopen(f'http://{self.metrics}/metrics', timeout=20) as page:
             return float(re.search(rf'(?m)^processhub_gateway_{name}\b.* (\S+)$', page.read().decode())[1])
 
+    def port_is_closed(self):
+        with socket.socket() as probe:
+            return probe.connect_ex(self.address()) != 0
+
     def trust(self):
         return ssl.create_default_context(cafile=self.folder / 'certificate.pem')
 
@@ -111,11 +115,12 @@ class ConnectionsTest(OrdersTest):
         unfinished = self.connect()  # it extends the drain, in case this test is slow
         unfinished.request('POST', '/v1/call/order/1/get', headers={'Content-Length': 2})
         self.processes['a'].terminate()
-        events.read()
+        eventually(self.port_is_closed)
         response = self.ask(connection, 'POST', 'call/order/1/get')
         self.assertEqual((response.status, response.will_close), (200, True))
         unfinished.send(b'{}')
         self.assertEqual(unfinished.getresponse().status, 200)
+        self.assertIn(b'event: position', events.read())
         self.assertEqual(self.processes['a'].wait(20), 0)
 
     def test_a_full_gateway_is_reported_and_reuses_the_places_of_clients_that_left(self):
