@@ -104,8 +104,9 @@ enum class Mutation : std::uint8_t {
   applies_only_own_rules,         ///< a node ignores the durable subscriptions in the store
   fans_out_at_once,               ///< a turn makes all deliveries of a burst
   moves_without_last_offer,       ///< a cursor is sent without the publication that is being handed out
-  leaves_backlogs_behind,         ///< a node that leaves does not wait for what it has not sent
-  sender_overtakes_itself,        ///< a worker runs on its next node before its earlier messages have arrived
+  leaves_lagging_node,  ///< a subscriber moves on although its node has yet to pass on earlier publications
+  leaves_backlogs_behind,   ///< a node that leaves does not wait for what it has not sent
+  sender_overtakes_itself,  ///< a worker runs on its next node before its earlier messages have arrived
 };
 
 #ifdef PROCESSHUB_MUTATIONS

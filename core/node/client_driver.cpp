@@ -115,7 +115,9 @@ void ClientDriver::turn() {
   if (time >= drops_due_) send_drops(time);
   if (!is_closing) return;
   // The sender of a cast or a publication would never learn of its loss, so the client waits for those.
-  closes_at_ = std::min(closes_at_, time + Client::kPatience);
+  // A node with many subscribers takes publications slowly, so each answer renews the patience.
+  const auto unanswered = core_.publications().bytes();
+  if (unanswered < std::exchange(unanswered_at_close_, unanswered)) closes_at_ = time + Client::kPatience;
   has_ended_ = !core_.has_unconfirmed() || time >= closes_at_;
   if (!has_ended_) return;
   send_drops(time);

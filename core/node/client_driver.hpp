@@ -84,6 +84,7 @@ class ClientDriver : protected protocol::ClientPort, public NodeClock {
   // Of the client's thread.
   protocol::ClientCore core_;
   Time closes_at_ = kNever;
+  std::size_t unanswered_at_close_ = SIZE_MAX;  ///< bytes of publications, in the last turn of the close
   bool has_ended_ = false;
   std::uint64_t drops_ = 0;  ///< publications that `topics_` has dropped, and no node has counted yet
   Time drops_due_{};

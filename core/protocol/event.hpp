@@ -199,7 +199,8 @@ struct PublishTopic {
   std::string message{};
   Bytes body{};
   bool reliable = false;
-  CopiesPtr copies{};  ///< that the node has to store; a durable worker has saved its own
+  CopiesPtr copies{};        ///< that the node has to store; a durable worker has saved its own
+  std::uint64_t worker = 0;  ///< the serial of the worker that publishes it, if one does
 };
 struct SubscribeTopic {
   SubscriberKind kind = SubscriberKind::program;
@@ -241,13 +242,6 @@ struct RoleTaken {
   std::uint64_t serial = 0;
   Role role = Role::active;
 };
-/// What a worker has sent since its start.
-struct WorkerOutput {
-  bool has_messages : 1 = false;
-  bool has_publications : 1 = false;
-
-  bool any() const { return has_messages || has_publications; }
-};
 /// The answer to FreezeWorker, once, unless the worker ends first.
 struct WorkerFrozen {
   std::uint64_t serial = 0;
@@ -258,7 +252,7 @@ struct WorkerFrozen {
   std::string why{};
   std::vector<PostedMessage> leftovers{};  ///< what it had not begun
   bool deferred = false;                   ///< it goes on because its may_move() is false
-  WorkerOutput output{};
+  bool has_sent = false;                   ///< a call, cast or broadcast, since its start
 };
 /// The stored size of a durable entity has changed notably. Only with max_active_bytes.
 struct EntityResized {
@@ -299,7 +293,7 @@ struct WorkerDown {
   bool was_told_to_stop = false;         ///< that entity, by kStopEntity
   bool is_released = false;              ///< its last save has freed the entity's row
   std::uint64_t revision = 0;  ///< of a durable worker with a state: the last that the store has confirmed
-  WorkerOutput output{};
+  bool has_sent = false;       ///< a call, cast or broadcast, since its start
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.
 struct Undelivered {

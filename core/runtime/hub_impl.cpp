@@ -398,9 +398,10 @@ Result<void> Hub::Impl::leave_and_stop() {
   auto left = leave(last);
   hooks_.drain(until);
   constexpr Duration kForLastIds = std::chrono::milliseconds(500);
-  if (gateway_)
-    gateway_->end_streams(
-        std::chrono::ceil<std::chrono::milliseconds>(std::max(until - boot_now(), kForLastIds)));
+  const auto patience =
+      std::chrono::ceil<std::chrono::milliseconds>(std::max(until - boot_now(), kForLastIds));
+  if (gateway_ && !gateway_->end_streams(patience) && left)
+    left = Error{ErrorCode::timeout, "the event streams could not be sent within drain_timeout"};
   last.stop(StopWorkers::gracefully);
   stopped_.ring();
   return left;

@@ -112,7 +112,6 @@ void CellContext::publish_typed(std::string_view topic, std::string_view message
   auto found = services().subscriptions().copies_of(topic, message, body, labelled);
   if (!found) throw std::invalid_argument(found.error().message);
   note_flow(*this, FlowSampler::Way::to_topic, topic);
-  output_.has_publications = true;
   tap_queued(*this, {.kind = "topic", .message = message, .topic = topic, .body = body});
   auto copies = std::move(*found);
   if (copies && durable_ && !mutated(Mutation::copy_misses_save)) {
@@ -121,7 +120,7 @@ void CellContext::publish_typed(std::string_view topic, std::string_view message
   }
   send(std::mem_fn(&WorkerEvents::on_event),
        protocol::event::PublishTopic{std::string(topic), std::string(message), std::move(body),
-                                     options.reliable, std::move(copies)});
+                                     options.reliable, std::move(copies), serial_});
 }
 
 std::string CellContext::describe() const {

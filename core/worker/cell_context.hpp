@@ -92,8 +92,8 @@ class CellContext : public WorkerContext {
     durable_->hold(pass_on, std::forward<Args>(args)...);
   }
   /// For a call, cast or broadcast.
-  void note_message() { output_.has_messages = true; }
-  protocol::event::WorkerOutput output() const { return output_; }
+  void note_message() { has_sent_ = true; }
+  bool has_sent() const { return has_sent_; }
   /// `named`: the answer has the names of its fields.
   void call(std::string_view to, std::string_view message, Bytes body, const CallOptions& options, bool named,
             std::function<void(Result<Bytes>)> then);
@@ -210,7 +210,7 @@ class CellContext : public WorkerContext {
   std::uint32_t restarts_;
   Role role_;
   std::atomic<bool> given_up_{false};  // written under the lock of TurnState
-  protocol::event::WorkerOutput output_{};
+  bool has_sent_ = false;
 };
 
 /// Logs the concern once, and keeps it for `doctor`.

@@ -202,7 +202,7 @@ bool begin_saving(WorkerCell& cell) {
 /// Items that are no messages stay: they count again if the worker is resumed.
 bool answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen frozen) {
   const bool is_frozen = frozen.frozen;
-  frozen.output = cell.output();
+  frozen.has_sent = cell.has_sent();
   {
     const auto shard = lock_shard_of(cell);
     PH_CHECK(cell.state == CellState::running);
@@ -464,7 +464,7 @@ void announce_down(WorkerCell& cell, Ending ending) {
                                    cell.begun.state_refused};
   down.state = std::move(ending.state);
   down.has_thrown = ending.has_thrown;
-  down.output = cell.output();
+  down.has_sent = cell.has_sent();
   if (const auto& loss = cell.setup().host_loss) {
     down.is_uncounted = !loss->counts;
     down.is_bystander = !loss->is_suspect;

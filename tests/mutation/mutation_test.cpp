@@ -166,6 +166,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::moves_without_last_offer, "moves_without_last_offer", 3000, nullptr, play_program},
     {Mutation::leaves_backlogs_behind, "leaves_backlogs_behind", 3000, nullptr, play_program},
     {Mutation::sender_overtakes_itself, "sender_overtakes_itself", 3000, nullptr, play_program},
+    {Mutation::leaves_lagging_node, "leaves_lagging_node", 3000, nullptr, play_program},
     {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},

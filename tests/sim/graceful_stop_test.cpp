@@ -33,14 +33,15 @@ struct Backlogs : testing::Cluster {
 };
 
 struct SlowClient : sim::SimCluster {
-  SlowClient(const std::vector<std::string>& nodes, std::chrono::milliseconds drain_timeout)
+  SlowClient(const std::vector<std::string>& nodes, std::chrono::milliseconds drain_timeout,
+             int count = kCount)
       : SimCluster(options(drain_timeout)) {
     for (const auto& name : nodes) add_node(name, nodes);
     run_for(2s);
     add_client("reader", {"a"}).subscribe({"numbers"});
     run_for(3s);
     faults().bandwidth = 1'000'000;
-    for (int n = 0; n < kCount; ++n)
+    for (int n = 0; n < count; ++n)
       node(nodes.back()).submit(protocol::event::PublishTopic{"numbers", "m", Bytes(100'000, 'x'), true});
   }
   static sim::ClusterOptions options(std::chrono::milliseconds drain_timeout) {
@@ -101,6 +102,19 @@ TEST_CASE("graceful stop: a client gets an exact report of what had no time") {
   const auto lost = exact_sum(cluster.reader().missed());
   CHECK(cluster.reader().heard().size() + lost == kCount);
   CHECK(left.error->message.contains(", " + std::to_string(lost) + " for clients"));
+}
+
+TEST_CASE("graceful stop: a client that was silent meanwhile catches up on its next node") {
+  constexpr std::size_t kInHistory = 60;
+  SlowClient cluster({"a", "b"}, 30s, kInHistory);
+  cluster.faults().bandwidth = 0;
+  cluster.cut_both("reader", "b");
+  cluster.cut_both("reader", "a");
+  const auto& left = cluster.leave("a");
+  REQUIRE(cluster.run_until([&] { return left.done(); }, 5s));
+  cluster.heal_all();
+  cluster.run_for(20s);
+  CHECK(cluster.reader().heard().size() == kInHistory);
 }
 
 TEST_CASE("graceful stop: nothing waits for a client that has made no progress for 3 s") {

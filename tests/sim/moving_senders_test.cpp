@@ -110,6 +110,21 @@ TEST_CASE("moving senders: casts keep their order when the receiver moves at the
   }
 }
 
+TEST_CASE("moving senders: a later backlog of other publishers does not hold up the move") {
+  for (const auto kind : kKinds) {
+    CAPTURE(kind);
+    Source source{.publishes = true, .runs = true};
+    Line cluster(source, 1, kind);
+    source.runs = false;
+    cluster.run_for(100ms);
+    cluster.faults("bandwidth=1000000");
+    for (int n = 0; n < 100; ++n) REQUIRE(cluster.publish("a", "other", Numbered{n, Bytes(100'000, 'x')}));
+    const auto began = cluster.now();
+    REQUIRE(cluster.migrate("a", "pump", "b"));
+    CHECK(cluster.now() - began < 3s);  // the backlog takes 10 s
+  }
+}
+
 TEST_CASE("moving senders: a silent receiver does not block the move") {
   for (const auto kind : kKinds) {
     CAPTURE(kind);

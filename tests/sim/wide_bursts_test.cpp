@@ -82,6 +82,24 @@ TEST_CASE(
   CHECK(cluster.stats("b").topics_missed == 0);
 }
 
+TEST_CASE("wide bursts: workers that move during a burst get all of it, though no history has it") {
+  constexpr int kCount = 300;
+  for (const bool leaves : {false, true}) {
+    CAPTURE(leaves);
+    Audience cluster(10, "turn_share=2 turn_delay_max=2ms");
+    for (int n = 1; n <= kCount; ++n)
+      REQUIRE(cluster.publish("a", "numbers", Numbered{n, Bytes(20'000, 'x')}, {.reliable = true}));
+    cluster.run_for(300ms);
+    cluster.add_node("c");
+    cluster.run_for(300ms);
+    REQUIRE(std::ssize(cluster.numbers_of(0)) < kCount / 2);
+    if (leaves) REQUIRE(cluster.leave("b"));
+    cluster.run_for(10s);
+    CHECK_FALSE(cluster.children_on("c").empty());
+    for (int reader = 0; reader < 10; ++reader) CHECK(cluster.numbers_of(reader) == up_to(kCount));
+  }
+}
+
 TEST_CASE("wide bursts: no later message overtakes a broadcast that takes many turns") {
   for (const std::string from : {"a", "b"}) {
     CAPTURE(from);

@@ -34,7 +34,8 @@ struct Response {
 struct Suspended {
   Mutex mutex{};
   std::map<int, http::Connection> connections PH_GUARDED_BY(mutex){};  ///< by socket
-  std::set<int> abandoned PH_GUARDED_BY(mutex){};       ///< sockets that were resumed in order to be closed
+  std::set<int> abandoned PH_GUARDED_BY(mutex){};  ///< sockets that were resumed in order to be closed
+  std::set<int> with_stream PH_GUARDED_BY(mutex){};
   std::set<int> without_stream PH_GUARDED_BY(mutex){};  ///< the sockets of all other open connections
   std::uint64_t streamed_bytes PH_GUARDED_BY(mutex) = 0;
   bool is_closed PH_GUARDED_BY(mutex) = false;    ///< only streams wait

@@ -86,18 +86,19 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     server_.close(patience);
     access_.flush();
   }
-  void end_streams(std::chrono::milliseconds patience) override {
+  bool end_streams(std::chrono::milliseconds patience) override {
     const LockGuard lock(closing_);
     const auto until = std::chrono::steady_clock::now() + patience;
     ticker_ = {};
     const auto ended = feeds_.end_all(std::min(patience, std::chrono::milliseconds(500)));
-    server_.await_streams(until);
+    const bool had_time = server_.await_streams(until);
     std::size_t unsent = 0;
     for (const auto& stream : ended) unsent += stream->count_unread();
     server_.stop();
     if (unsent != 0)
-      hub_.log().warn(LogPart::hub, "this node has left without sending " + std::to_string(unsent) +
+      hub_.log().warn(LogPart::hub, "this node has left without sending at least " + std::to_string(unsent) +
                                         " publications to event streams, whose readers were too slow");
+    return had_time || unsent == 0;
   }
   std::string url() const override { return url_; }
   runtime::GatewayLoad load() const override {

@@ -1,5 +1,8 @@
 #include "transport/gateway/http_server.hpp"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+
 #include <algorithm>
 #include <array>
 
@@ -105,6 +108,7 @@ void HttpServer::on_complete(const http::IncomingPtr& request) {
   exchange.complete();
   if (exchange.is_stream) {
     const LockGuard lock(suspended_->mutex);
+    suspended_->with_stream.erase(exchange.socket());
     suspended_->without_stream.insert(exchange.socket());
     if (suspended_->is_closed) ::shutdown(exchange.socket(), SHUT_WR);  // a next request would get 503
     --streams_;
@@ -172,6 +176,7 @@ bool HttpServer::queue(const ExchangePtr& exchange, const Response& response) {
   if (response.is_stream) {
     const LockGuard lock(suspended_->mutex);
     suspended_->without_stream.erase(exchange->socket());
+    suspended_->with_stream.insert(exchange->socket());
     ++streams_;
   }
   const auto read = [exchange](char* into, std::size_t room) { return exchange->read_stream(into, room); };
@@ -225,20 +230,27 @@ void HttpServer::close(std::chrono::milliseconds patience) {
   for (const int socket : suspended_->without_stream) ::shutdown(socket, SHUT_RDWR);
 }
 
-void HttpServer::await_streams(Deadline until) {
+/// A socket takes more only when much of its buffer is free, so what has left that buffer counts.
+bool HttpServer::await_streams(Deadline until) {
   const auto streamed_bytes = [this] {
     const LockGuard lock(suspended_->mutex);
-    return suspended_->streamed_bytes;
+    auto bytes = suspended_->streamed_bytes;
+    for (const int socket : suspended_->with_stream)
+      if (int buffered = 0; ::ioctl(socket, SIOCOUTQ, &buffered) == 0)
+        bytes -= static_cast<unsigned>(buffered);
+    return bytes;
   };
   constexpr std::chrono::milliseconds kPoll{100};
   auto progressed = std::chrono::steady_clock::now();
   for (auto seen = streamed_bytes(); streams_ != 0;) {
     const auto now = std::chrono::steady_clock::now();
     if (const auto bytes = streamed_bytes(); std::exchange(seen, bytes) != bytes) progressed = now;
-    if (now >= std::min<Deadline>(until, progressed + protocol::kSilentReceiver)) return;
+    if (now >= progressed + protocol::kSilentReceiver) break;
+    if (now >= until) return false;
     UniqueLock lock(mutex_);
     if (streams_ != 0) idle_.wait_until(lock, std::min(until, now + kPoll));
   }
+  return true;
 }
 
 void HttpServer::stop() {

@@ -51,7 +51,8 @@ class HttpServer final : private http::Service {
   /// Waits for a last request on each open connection, and for the responses. Then only streams are left.
   void close(std::chrono::milliseconds patience);
   /// Waits until the streams, which have been ended, are written, or none has made progress for some seconds.
-  void await_streams(Deadline until);
+  /// False: the deadline has come first.
+  bool await_streams(Deadline until);
   void stop();
   runtime::GatewayLoad load() const;
   const ResponseCounts& responses() const { return responses_; }

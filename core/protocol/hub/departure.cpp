@@ -36,6 +36,8 @@ void Departure::on(const event::LeaveCluster& e) {
   until_ = ctx_.now + ctx_.config.drain_timeout;
   latest_ = ctx_.now + longest_leave(ctx_.config);
   supervisor_.on_exiting(until_);
+  began_ = ctx_.now;
+  topics_.lag().give_up_at(ctx_.now + Duration(ctx_.config.drain_timeout) / 2);  // the backlogs need the rest
   topics_.subscriptions().on_exiting();
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
@@ -50,7 +52,8 @@ void Departure::notify_clients() {
   constexpr Duration kPoll = std::chrono::milliseconds(100);
   const auto& feeds = topics_.clients();
   const bool is_last = nobody_stays();
-  const bool has_more = is_last && (supervisor_.count() != 0 || topics_.is_passing_on());
+  const bool has_more = (is_last && (supervisor_.count() != 0 || topics_.is_passing_on())) ||
+                        !topics_.lag().has_caught_up(began_);
   const bool keeps_some = links_.clients().announce_leave([&](std::uint64_t client) {
     return !said_ && feeds.subscribes(client) && (has_more || feeds.is_reading_backlog(client));
   });
@@ -156,7 +159,7 @@ void Departure::end_rest() {
 void Departure::drop_unsent() {
   drop_at_ = kNever;
   const bool lacks_time = unsent_.is_awaited();
-  unsent_.drop();
+  unsent_.drop(nobody_stays());
   if (const auto dropped = unsent_.dropped_text(); lacks_time && left_as_ && !dropped.empty())
     left_as_ = Error{ErrorCode::timeout, dropped + " could not be sent within drain_timeout"};
 }
@@ -188,11 +191,13 @@ void Departure::on(NodeId from, const Farewell& m) {
   answer_farewells();
 }
 
-/// A publisher has to stay until all its publications are here.
+/// A publisher has to stay until all its publications are here. Pending ones are, and it waits
+/// for their acknowledgement anyway.
 void Departure::answer_farewells() {
   if (topics_.workers().has_cursors_to_send()) return;  // maybe to a leaver, which must pass them on
   std::erase_if(leavers_, [this](NodeId leaver) {
-    if (!topics_.receiver().has_all_of(leaver) && membership_.is_up(leaver)) return false;
+    if (!topics_.receiver().has_all_of(leaver) && !topics_.is_passing_on() && membership_.is_up(leaver))
+      return false;
     links_.send(leaver, Lane::data, Farewell{true});
     return true;
   });
@@ -221,7 +226,8 @@ void Departure::end() {
   left_ = true;
   until_ = drop_at_ = kNever;
   const Error stopped{ErrorCode::stopped, "the hub has stopped"};
-  unsent_.drop();
+  topics_.stop_pacing();
+  unsent_.drop(false);
   unsent_.log_remainder();
   topics_.on_end();
   requests_.fail_all(stopped);

@@ -72,6 +72,7 @@ class Departure {
   std::optional<std::uint64_t> last_send_{};
   Time last_event_{kNever};
   std::optional<Token> token_{};
+  Time began_{};
   Time until_{kNever};
   Time latest_{kNever};           ///< to which a silent member can put that off
   bool rest_ends_ = false;        ///< drain_timeout has passed

@@ -109,7 +109,7 @@ void Dispatcher::on(event::WorkerFrozen& e) {
   for (auto& message : unposted) on(message);
   hub_.topics.workers().on_worker_frozen(e.serial, e.leftovers);
   hub_.supervisor.on(e);
-  hub_.own.moving_senders.on_frozen(e.serial, e.output);
+  hub_.own.moving_senders.on_frozen(e.serial, e.has_sent);
 }
 
 /// While the end of a worker waits, its cursor holds its publications.
@@ -120,6 +120,7 @@ void Dispatcher::on(event::WorkerDown& e) {
 }
 
 void Dispatcher::end_worker(event::WorkerDown& down) {
+  hub_.own.moving_senders.forget(down.serial);
   hub_.topics.workers().on_worker_down(down.serial, down.leftovers);
   hub_.supervisor.on(down);
 }

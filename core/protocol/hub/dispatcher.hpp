@@ -56,7 +56,10 @@ class Dispatcher {
   void on(event::SendMessages& e) { hub_.data_path.on(e); }
   void on(event::SendAnswers& e) { hub_.data_path.on(e); }
   void on(event::Broadcast& e) { hub_.calls.broadcasts().on(std::move(e)); }
-  void on(event::PublishTopic& e) { hub_.topics.on(std::move(e)); }
+  void on(event::PublishTopic& e) {
+    if (e.worker != 0) hub_.own.moving_senders.on_published(e.worker);
+    hub_.topics.on(std::move(e));
+  }
   void on(event::SubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::UnsubscribeTopic& e) { hub_.topics.on(e); }
   void on(event::PublicationsDropped& e) { hub_.topics.on(e); }

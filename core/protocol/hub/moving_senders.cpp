@@ -15,30 +15,41 @@ bool MovingSenders::has_time() const {
          ctx.now < hub_.supervisor.last_handover() - Duration(ctx.config.drain_timeout) / 2;
 }
 
-MovingSenders::Waiting& MovingSenders::begin(const LocalChild& child, event::WorkerOutput output) {
+Time MovingSenders::last_published(std::uint64_t serial) const {
+  const auto found = last_published_.find(serial);
+  return found != last_published_.end() ? found->second : Time::min();
+}
+
+bool MovingSenders::has_unconfirmed(std::uint64_t serial, bool has_sent) const {
+  return has_sent ||
+         (last_published_.contains(serial) && last_published(serial) >= hub_.topics.oldest_unconfirmed());
+}
+
+MovingSenders::Waiting& MovingSenders::begin(const LocalChild& child, bool has_sent) {
   auto target = hub_.handover.goes_to(child.uid);
   const auto* known = hub_.registry.find(child.uid);
   if (!target && known != nullptr && known->owners().size() == 1) target = known->owners()[0];
   return waiting_[child.uid] = {
-             hub_.context.now, rounds_begun_ + 1, output.has_publications, {.target = target}};
+             last_published(child.serial), has_sent ? rounds_begun_ + 1 : 0, {.target = target}};
 }
 
-void MovingSenders::on_frozen(std::uint64_t serial, event::WorkerOutput output) {
-  const auto* child = output.any() ? hub_.supervisor.find_serial(serial) : nullptr;
+void MovingSenders::on_frozen(std::uint64_t serial, bool has_sent) {
+  const auto* child = has_unconfirmed(serial, has_sent) ? hub_.supervisor.find_serial(serial) : nullptr;
   if (child != nullptr && child->state == LocalState::frozen && child->retirement == Retirement::none &&
       has_time())
-    begin(*child, output);
+    begin(*child, has_sent);
 }
 
 bool MovingSenders::must_wait(const event::WorkerDown& down) {
-  const auto* child = down.output.any() ? hub_.supervisor.find_serial(down.serial) : nullptr;
+  const auto* child =
+      has_unconfirmed(down.serial, down.has_sent) ? hub_.supervisor.find_serial(down.serial) : nullptr;
   if (child == nullptr || child->renewed || hub_.handover.is_committed(child->uid)) return false;
   const bool moves = child->state == LocalState::stopping && child->stop_reason == StopReason::move;
   return (moves || child->retirement == Retirement::begun) && has_time();
 }
 
 void MovingSenders::keep(event::WorkerDown&& down) {
-  auto& waiting = begin(*hub_.supervisor.find_serial(down.serial), down.output);
+  auto& waiting = begin(*hub_.supervisor.find_serial(down.serial), down.has_sent);
   waiting.step.down = std::move(down);
 }
 
@@ -90,8 +101,7 @@ std::vector<MovingSenders::Step> MovingSenders::take_released() {
   const bool is_late = !has_time();
   for (auto next = waiting_.begin(); next != waiting_.end();) {
     auto& waiting = next->second;
-    const bool is_confirmed =
-        waiting.round <= rounds_ended_ && (!waiting.has_publications || waiting.since < unconfirmed);
+    const bool is_confirmed = waiting.round <= rounds_ended_ && waiting.last_published < unconfirmed;
     if (is_confirmed || is_late) released.push_back(std::move(waiting.step));
     next = is_confirmed || is_late ? waiting_.erase(next) : std::next(next);
   }

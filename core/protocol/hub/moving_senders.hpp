@@ -1,6 +1,6 @@
 // MovingSenders: keeps a worker's messages in order when the worker moves. The step that lets it run on its
-// next node waits until the peers have confirmed what this node had accepted before. That step is the end of
-// the worker, or in a hot move the target's HandoverReady. Loop thread.
+// next node waits until the peers have confirmed its publications, and all messages that this node has sent.
+// That step is the end of the worker, or in a hot move the target's HandoverReady. Loop thread.
 #pragma once
 
 #include <cstdint>
@@ -34,8 +34,11 @@ class MovingSenders {
 
   explicit MovingSenders(const Parts& parts) : hub_(parts) {}
 
+  void on_published(std::uint64_t serial) { last_published_[serial] = hub_.context.now; }
+  /// That worker has ended.
+  void forget(std::uint64_t serial) { last_published_.erase(serial); }
   /// After the supervisor.
-  void on_frozen(std::uint64_t serial, event::WorkerOutput output);
+  void on_frozen(std::uint64_t serial, bool has_sent);
   bool must_wait(const event::WorkerDown& down);
   /// Only if must_wait().
   void keep(event::WorkerDown&& down);
@@ -47,19 +50,22 @@ class MovingSenders {
 
  private:
   struct Waiting {
-    Time since{};
-    std::uint64_t round = 0;  ///< the first that begins after it
-    bool has_publications = false;
+    Time last_published{};
+    std::uint64_t round = 0;  ///< that has to end; 0: the worker has sent no message
     Step step{};
   };
 
   bool has_time() const;
-  Waiting& begin(const LocalChild& child, event::WorkerOutput output);
+  /// Time::min(): it has not published.
+  Time last_published(std::uint64_t serial) const;
+  bool has_unconfirmed(std::uint64_t serial, bool has_sent) const;
+  Waiting& begin(const LocalChild& child, bool has_sent);
   void begin_round();
   /// True: the round has ended.
   bool poll_round();
 
   const Parts hub_;
+  HashMap<std::uint64_t, Time> last_published_{};  ///< by serial
   std::map<Uid, Waiting> waiting_{};
   // In a round, each session confirms what it had at the beginning.
   std::uint64_t rounds_begun_ = 0;

@@ -20,9 +20,10 @@ std::optional<Time> UnsentOutput::awaited_until() {
   return last.transform([](Time progress) { return progress + kSilentReceiver; });
 }
 
-void UnsentOutput::drop() {
+void UnsentOutput::drop(bool is_last_node) {
   for_peers_ += topics_.sender().drop_unsent();
-  for_clients_ += topics_.clients().drop_unsent();
+  if (is_last_node) reported_to_clients_ += topics_.clients().drop_unsent();
+  for_clients_ = reported_to_clients_ + topics_.clients().count_unsent();
   for_workers_ += topics_.workers().drop_unsent();
 }
 

@@ -86,7 +86,7 @@ void HeldMessages::look_again() {
 void HeldMessages::put_back(std::vector<PostedMessage> messages, const std::string& id, bool removed) {
   left_count_ += messages.size();
   auto& line = held_[id].left;
-  if (!line.empty() && line.front().next == 0 && !line.front().end && !removed) {
+  if (!line.empty() && !line.front().has_begun && !line.front().end && !removed) {
     // Of the same life, one by one: they came to its worker later. Of what has begun to go on some was posted
     // to the life that ended now, so that comes first.
     auto& before = line.front().messages;

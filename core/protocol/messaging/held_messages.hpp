@@ -85,6 +85,7 @@ class HeldMessages {
     std::size_t next = 0;
     Time until{};                ///< then it is looked whether the child comes
     std::optional<Error> end{};  ///< of all of them
+    bool has_begun = false;      ///< one has gone on that is no doorbell
   };
   /// Messages for one child, in lines that follow each other. What was passed on stands before what
   /// enters the cluster here: whoever sent both, sent it first.
@@ -109,12 +110,14 @@ class HeldMessages {
         --budget;
         auto request = request_of(std::move(left.messages[left.next]), id, ctx_.self(), ctx_.now);
         const auto until = ctx_.now + request.timeout;
+        const bool is_doorbell = request.kind() == MessageKind::doorbell;
         if (left.end) {
           ends_.fail(request, left.end->code, left.end->message);
         } else if (!pass(request, until)) {
           left.messages[left.next] = posted(std::move(request), until);
           return false;
         }
+        left.has_begun = left.has_begun || !is_doorbell;
       }
     }
     return true;

@@ -222,13 +222,21 @@ std::uint64_t ClientFeeds::drop_unsent() {
   return all;
 }
 
+std::uint64_t ClientFeeds::count_unsent() const {
+  std::uint64_t count = 0;
+  for (const auto& [client, feed] : feeds_) count += feed.outbox.count_unsent();
+  return count;
+}
+
+/// To count them takes them out of the session, so a later frame would hide their loss.
 std::uint64_t ClientFeeds::take_unconfirmed() {
   std::uint64_t count = 0;
-  for (const auto& [client, position] : owed_) {
+  for (const auto& [client, position] : std::exchange(owed_, {})) {
     auto& session = *links_.session_of(client);
     if (position && session.feed_acknowledged() >= *position) continue;
     session.drain(Lane::data,
                   [&](const Part& part) { count += part.kind == message_kind<TopicNews>() ? 1 : 0; });
+    links_.on_goodbye(client);
   }
   return count;
 }

@@ -45,7 +45,8 @@ class ClientFeeds {
   std::optional<Time> last_progress();
   /// Turns the unsent publications into exact gaps. Returns how many, of all clients together.
   std::uint64_t drop_unsent();
-  /// The publications in the sessions, which must end afterwards.
+  std::uint64_t count_unsent() const;
+  /// Ends the sessions that have unconfirmed publications, and counts those.
   std::uint64_t take_unconfirmed();
 
   void tick();

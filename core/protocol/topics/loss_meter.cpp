@@ -15,7 +15,8 @@ struct Words {
 };
 constexpr std::array<Words, kLossPlaces> kWords{{
     {"from",
-     "its buffer for this node (topic_buffer_bytes) or its command queue was full, or the link was down",
+     "its buffer for this node (topic_buffer_bytes) or its command queue was full, the link was down, or its "
+     "drain_timeout passed",
      "it has left, or did not say which it has dropped"},
     {"for the worker",
      "its mailbox was full (mailbox_limit, mailbox_bytes), it has ended, or it could not read them",

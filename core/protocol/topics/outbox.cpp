@@ -107,6 +107,11 @@ Time Outbox::oldest() const {
   return oldest;
 }
 
+std::size_t Outbox::count_unsent() const {
+  return static_cast<std::size_t>(std::ranges::count_if(reliable_, &Entry::is_publication) +
+                                  std::ranges::count_if(lossy_, &Entry::is_publication));
+}
+
 std::size_t Outbox::count_unconfirmed() const {
   return static_cast<std::size_t>(std::ranges::count_if(sent_, &Entry::is_publication));
 }

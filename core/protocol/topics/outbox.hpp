@@ -65,6 +65,7 @@ class Outbox {
   Time oldest() const;
   /// The publications that were sent, and are not acknowledged.
   std::size_t count_unconfirmed() const;
+  std::size_t count_unsent() const;
   /// Of an outbox with one publisher: the first order of this kind that is not acknowledged.
   std::uint64_t first_order(bool reliable, std::uint64_t otherwise) const;
 

@@ -26,8 +26,8 @@ class PendingPublications {
   // They follow the last publication of their node.
   struct Left {};
   struct Forgotten {};
-  using Content = std::variant<event::PublishTopic, TopicGap, TopicNews, TopicReplay, TopicMark, Left,
-                               Forgotten, event::AskTopicPosition>;
+  using Content = std::variant<event::PublishTopic, TopicGap, TopicNews, TopicReplay, Left, Forgotten,
+                               event::AskTopicPosition>;
   struct Entry {
     Source source{};
     Time came{};
@@ -41,6 +41,7 @@ class PendingPublications {
   /// Returns how many bytes the caller has to pass on at once, because the source could not be held back.
   std::size_t push(Source source, Content content);
   Entry pop();
+  Time oldest() const { return empty() ? kNever : entries_.front().came; }
   /// When the oldest publication from this node or its clients came; kNever: none waits.
   Time oldest_own() const { return own_came_.empty() ? kNever : own_came_.front(); }
   /// Lets sources go on, and renews the holds of peers. A client that goes on pushes from within this call.

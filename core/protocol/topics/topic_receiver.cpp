@@ -79,6 +79,7 @@ void TopicReceiver::on(NodeId from, const TopicMark& mark) {
   auto& stream = streams_[from];
   stream.known = std::max(stream.known, mark.order);
   stream.known_lossy = std::max(stream.known_lossy, mark.lossy);
+  stream.last_mark = ctx_.now;
   look_for_gap(from, stream);
 }
 

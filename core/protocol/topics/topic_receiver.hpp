@@ -25,6 +25,7 @@ class TopicReceiver {
     std::uint64_t lossy = 0;
     Time last_came{};
     std::uint64_t known = 0;  ///< how many reliable ones there are at least
+    Time last_mark{};
   };
 
   TopicReceiver(Context& context, Links& links, LossMeter& meter, Deliver deliver, Lose lose);

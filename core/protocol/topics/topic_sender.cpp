@@ -13,6 +13,8 @@ namespace {
 
 /// A peer that has acknowledged nothing for so long holds up no publisher.
 constexpr Duration kUnresponsive = std::chrono::seconds(1);
+/// The peer learns how far it is behind, because another node's history may lack so much.
+constexpr std::uint64_t kFarBehind = TopicLog::kMostBytes / 2;
 constexpr Duration kLossyKept = std::chrono::seconds(10);  // for a peer that is down
 /// A peer's start is known only from a hello, which has taken some time to come.
 constexpr Duration kHelloTransit = std::chrono::milliseconds(100);
@@ -50,6 +52,7 @@ void TopicSender::send(const TopicLog::Item& publication) {
   if (ctx_.tap != nullptr && !ctx_.identity.pub_endpoint.empty())
     ctx_.tap->note(
         {Hop::sent, "topic", {}, {}, publication->message, publication->topic, 0, publication->body});
+  published_bytes_ += TopicLog::size_of(*publication);
   push_for_all(publication);
 }
 
@@ -116,6 +119,7 @@ void TopicSender::on(NodeId from, const TopicHold& hold) {
   if (known == feeds_.end() || !known->second) return;
   known->second->held_until = ctx_.now + std::min(hold.time, kUnresponsive);
   known->second->last_progress = ctx_.now;
+  tell_mark(from);
 }
 
 void TopicSender::on_left(NodeId peer) {
@@ -147,6 +151,10 @@ void TopicSender::flush_busy() {
       feed.outbox.expire_lossy(ctx_.now - kLossyKept, [&](const TopicMessage&) { note_drop(peer, feed); });
     if (session != nullptr) {
       if (feed.outbox.acknowledge(session->feed_acknowledged())) feed.last_progress = ctx_.now;
+      if (feed.outbox.bytes() > kFarBehind && published_bytes_ - feed.marked_at > kFarBehind / 4) {
+        feed.marked_at = published_bytes_;
+        tell_mark(peer);
+      }
       if ((!feed.has_begun || feed.outbox.has_unsent()) && ctx_.now >= feed.held_until &&
           session->wants_feed())
         outlets_.push_back(open_outlet(peer, feed));

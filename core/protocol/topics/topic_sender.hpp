@@ -66,6 +66,7 @@ class TopicSender {
     bool has_dropped = false;  ///< since the outbox was empty
     Time last_progress{};
     Time held_until{};
+    std::uint64_t marked_at = 0;  ///< `published_bytes_` at the last TopicMark
   };
 
   /// A feed whose session has room.
@@ -95,6 +96,7 @@ class TopicSender {
   const Membership& membership_;
   const TopicLog& own_;
   std::array<HashMap<std::string, std::uint64_t>, 2> numbers_{};  ///< by topic; lossy, then reliable
+  std::uint64_t published_bytes_ = 0;
   std::uint64_t lossy_ = 0;
   std::uint64_t reliable_ = 0;
   bool has_sent_gap_ = false;

@@ -25,7 +25,7 @@ Topics::Topics(Context& context, Links& links, Membership& membership, Superviso
       receiver_(context, links, meter_, std::bind_front(&Topics::deliver, this),
                 std::bind_front(&Topics::lose, this)),
       sender_(context, links, membership, history_.own()),
-      workers_({context, links, membership, supervisor, tree_, receiver_, history_, meter_}),
+      workers_({context, links, membership, supervisor, tree_, receiver_, lag_, history_, meter_}),
       subscriptions_(context, membership),
       copies_({context, membership, calls, subscriptions_, sender_.gate(), meter_},
               [this](event::PublishTopic&& confirmed) { on(std::move(confirmed)); }) {}

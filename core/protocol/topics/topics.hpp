@@ -18,6 +18,7 @@ class Topics {
 
   TopicSender& sender() { return sender_; }
   const TopicReceiver& receiver() const { return receiver_; }
+  NodeLag& lag() { return lag_; }
   TopicHistory& history() { return history_; }
   WorkerCursors& workers() { return workers_; }
   ClientFeeds& clients() { return clients_; }
@@ -37,7 +38,7 @@ class Topics {
   // -- peers
   void on(NodeId from, TopicNews&& news) { take({from}, std::move(news)); }
   void on(NodeId from, TopicReplay&& replay) { take({from}, std::move(replay)); }
-  void on(NodeId from, TopicMark mark) { take({from}, mark); }
+  void on(NodeId from, const TopicMark& mark) { receiver_.on(from, mark); }
   void on_left(NodeId peer);
   /// That incarnation cannot return.
   void forget(NodeId peer) { take({peer}, PendingPublications::Forgotten()); }
@@ -76,7 +77,6 @@ class Topics {
   void pass_on(NodeId /*from*/, Time /*came*/, const TopicGap& own) { lose(own), sender_.send(own); }
   void pass_on(NodeId from, Time /*came*/, TopicNews& news) { receiver_.on(from, std::move(news)); }
   void pass_on(NodeId from, Time /*came*/, TopicReplay& replay) { receiver_.on(from, std::move(replay)); }
-  void pass_on(NodeId from, Time /*came*/, const TopicMark& mark) { receiver_.on(from, mark); }
   void pass_on(NodeId from, Time /*came*/, PendingPublications::Left /*unused*/) { receiver_.on_left(from); }
   void pass_on(NodeId from, Time /*came*/, PendingPublications::Forgotten /*unused*/) {
     receiver_.forget(from);
@@ -107,6 +107,7 @@ class Topics {
   LossMeter meter_{ctx_};
   TopicTree tree_{};
   TopicReceiver receiver_;
+  NodeLag lag_{ctx_, pending_, receiver_};
   TopicHistory history_{ctx_, receiver_};
   TopicSender sender_;
   WorkerCursors workers_;

@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kMoreSubscriptions = std::chrono::milliseconds(10);
 /// Reports share the mailbox with publications, so losses are summed up for this long.
 constexpr Duration kBetweenReports = std::chrono::milliseconds(100);
+constexpr Duration kLagPoll = std::chrono::milliseconds(2);
 constexpr Duration kBetweenBatches = std::chrono::milliseconds(10);
 /// Workers that end soon after their start pass on patterns that none of them has subscribed to.
 constexpr std::size_t kMostInherited = 1'000;
@@ -41,6 +42,7 @@ WorkerCursors::WorkerCursors(Parts parts)
       supervisor_(parts.supervisor),
       tree_(parts.tree),
       receiver_(parts.receiver),
+      lag_(parts.lag),
       history_(parts.history),
       meter_(parts.meter),
       transfers_(parts.context, parts.links, parts.history.backlog(), parts.meter) {}
@@ -348,6 +350,7 @@ void WorkerCursors::advance(Subscription& subscription) {
 
 void WorkerCursors::tick() {
   send_departed();
+  release_deferred();
   auto& share = ctx_.shares.cursors;
   for (; !to_catch_up_.empty() && !share.is_spent(); to_catch_up_.pop_front()) {
     const auto found = subscriptions_.find(to_catch_up_.front());
@@ -362,7 +365,8 @@ void WorkerCursors::tick() {
 
 Time WorkerCursors::next_deadline() const {
   if (has_cursors_to_send() || !to_catch_up_.empty()) return Time::zero();
-  return std::min(due_.empty() ? kNever : due_.begin()->first, transfers_.next_deadline());
+  return std::min({due_.empty() ? kNever : due_.begin()->first, transfers_.next_deadline(),
+                   deferred_.empty() ? kNever : polled_ + kLagPoll});
 }
 
 }  // namespace processhub::protocol

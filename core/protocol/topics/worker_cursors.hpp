@@ -14,6 +14,7 @@
 #include "core/protocol/topics/cursor_rules.hpp"
 #include "core/protocol/topics/cursor_transfers.hpp"
 #include "core/protocol/topics/inherited_patterns.hpp"
+#include "core/protocol/topics/node_lag.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
 
 namespace processhub::protocol {
@@ -27,6 +28,7 @@ class WorkerCursors {
     Supervisor& supervisor;
     TopicTree& tree;
     const TopicReceiver& receiver;
+    NodeLag& lag;
     TopicHistory& history;
     LossMeter& meter;
   };
@@ -159,6 +161,7 @@ class WorkerCursors {
   void depart(Subscription& subscription);
   void send_cursor(Subscription& subscription);
   void send_departed();
+  void release_deferred();
 
   /// The old node sends the cursor before the child runs here, unless it is dead or has no subscription.
   static constexpr Duration kCursorPatience = std::chrono::seconds(1);
@@ -169,6 +172,7 @@ class WorkerCursors {
   Supervisor& supervisor_;
   TopicTree& tree_;
   const TopicReceiver& receiver_;
+  NodeLag& lag_;
   const TopicHistory& history_;
   LossMeter& meter_;
   CursorTransfers transfers_;
@@ -179,6 +183,11 @@ class WorkerCursors {
   std::set<std::pair<Time, std::uint64_t>> due_{};  ///< for advance(), which does no harm if nothing is due
   Round round_{};
   Fifo<std::uint64_t> to_catch_up_{};  ///< adopted when the share of the turn was spent
+  // These cursors go on collecting until this node has caught up.
+  Fifo<std::pair<Time, Uid>> deferred_{};
+  std::set<Uid> deferred_uids_{};
+  Time polled_{};
+  Time announced_{};
   // A cursor is sent in the turn after the next, because messages may still come back until then.
   std::vector<Uid> leaving_{};
   std::vector<Uid> have_left_{};

@@ -62,7 +62,34 @@ void WorkerCursors::redirect(const Uid& uid, NodeId node) {
 void WorkerCursors::depart(Subscription& subscription) {
   if (!subscription.to || subscription.to == ctx_.self()) return;
   if (subscription.state.is_awaited()) return transfers_.announce(subscription.uid, subscription.to);
+  if (!subscription.state.is_sent() && (deferred_uids_.contains(subscription.uid) || lag_.is_behind())) {
+    if (deferred_uids_.insert(subscription.uid).second) deferred_.push_back({ctx_.now, subscription.uid});
+    return transfers_.announce(subscription.uid, subscription.to);
+  }
   subscription.has_worker() ? send_cursor(subscription) : leaving_.push_back(subscription.uid);
+}
+
+/// The child runs on its next node meanwhile, which waits for the cursor as long as it is announced.
+void WorkerCursors::release_deferred() {
+  polled_ = ctx_.now;
+  const auto leaving = [this](const Uid& uid) -> Subscription* {
+    auto* one = find(uid);
+    return one != nullptr && one->to && one->to != ctx_.self() && !one->state.is_awaited() ? one : nullptr;
+  };
+  auto& share = ctx_.shares.cursors;
+  for (; !deferred_.empty() && !share.is_spent() && lag_.has_caught_up(deferred_.front().first);
+       deferred_.pop_front()) {
+    const auto uid = deferred_.front().second;
+    deferred_uids_.erase(uid);
+    auto* subscription = leaving(uid);
+    if (subscription == nullptr) continue;
+    share.spend(subscription->cursor.size());
+    subscription->has_worker() ? send_cursor(*subscription) : leaving_.push_back(uid);
+  }
+  if (deferred_.empty() || ctx_.now < announced_ + kAnnouncedPatience / 4) return;
+  announced_ = ctx_.now;
+  for (const auto& uid : deferred_uids_)
+    if (const auto* subscription = leaving(uid)) transfers_.announce(uid, subscription->to);
 }
 
 void WorkerCursors::send_departed() {
@@ -92,7 +119,7 @@ void WorkerCursors::send_cursor(Subscription& subscription) {
 
 /// A child may have moved on before its cursor has come here.
 std::optional<Time> WorkerCursors::last_progress() const {
-  if (has_cursors_to_send()) return ctx_.now;
+  if (has_cursors_to_send() || !deferred_.empty()) return ctx_.now;
   auto last = transfers_.last_progress();
   for (const auto key : not_live_) {
     const auto& subscription = *subscriptions_.at(key);
@@ -108,7 +135,7 @@ void WorkerCursors::purge() {
   for (auto next = not_live_.begin(); next != not_live_.end();) {
     auto& subscription = *subscriptions_.at(*next++);
     if (!subscription.has_worker() && ctx_.now >= subscription.expires &&
-        active_child(subscription.uid) == nullptr)
+        !deferred_uids_.contains(subscription.uid) && active_child(subscription.uid) == nullptr)
       abandon(subscription, subscription.uid.str());
   }
 }

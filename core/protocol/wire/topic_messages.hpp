@@ -29,7 +29,8 @@ struct TopicNews {
   PROCESSHUB_FIELDS(topic, message, body, number, order, reliable, publisher, missed)
 };
 
-/// How many publications the sender has made. It comes with a farewell, and from older nodes at intervals.
+/// How many publications the sender has made. It comes with a farewell, while the receiver is far behind, and
+/// from older nodes at intervals.
 struct TopicMark {
   static constexpr std::string_view name = "topic_mark";
   std::uint64_t order = 0;  ///< reliable ones

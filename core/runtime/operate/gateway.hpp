@@ -29,8 +29,9 @@ class Gateway {
   virtual void open() = 0;
   /// Takes no more requests, and gives those in progress this much time. Streams go on. May be called twice.
   virtual void close(std::chrono::milliseconds patience) = 0;
-  /// After close(). It waits so long for readers that make progress. May be called twice.
-  virtual void end_streams(std::chrono::milliseconds patience) = 0;
+  /// After close(). It waits so long for readers that make progress. False: that was too short. May be called
+  /// twice.
+  virtual bool end_streams(std::chrono::milliseconds patience) = 0;
   virtual std::string url() const = 0;
   virtual GatewayLoad load() const = 0;
   /// For `doctor`.

@@ -61,6 +61,7 @@ const Words kThemes{"", "", "send error put transactional", "ensure start stop r
     "subscriptions send join leave send.routed send.twice send.client join.unsubscribed worker.entity",
     "bus wide publish broadcast listen migrate restart join leave cluster.turn_share worker.tagged",
     "backlogs publish listen join cluster.turn_share",
+ "wide join_in_burst publish cluster.turn_share",
     "moving_senders publish cast migrate join leave config.migration cluster.delay_max"};
 // clang-format on
 
@@ -88,6 +89,7 @@ class Generator {
       if (is_of_theme("long_handlers") && long_handlers_ < 2 && rng_.chance(0.3)) add_long_handler(steps);
       if (steps.back().has("one_seed") || (is_of_theme("bus") && rng_.chance(0.6))) add_publications(steps);
       if (is_of_theme("backlogs") && left == 3) add_stop_with_backlog(steps);
+      if (is_of_theme("join_in_burst") && left == 3) add_join_in_burst(steps);
       if (is_of_theme("moving_senders") && rng_.chance(0.3)) add_moving_sender(steps);
       if (has_keeper_ && rng_.chance(0.4)) add_writes(steps);
       if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
@@ -134,6 +136,7 @@ class Generator {
     offer(step, "worker_blocking_max", 0.5, {"40ms"});
     offer(step, "delay_max", 0.5, {"2ms", "10ms"});
     offer(step, "turn_share", is_of_theme("wide") ? 1 : 0.5, {"1", "2", "5"});
+    if (is_of_theme("join_in_burst")) step.options["turn_delay_max"] = "4ms";
     if (is_of_theme("backlogs") || is_of_theme("moving_senders")) step.options["bandwidth"] = "1000000";
     return step;
   }
@@ -456,6 +459,14 @@ class Generator {
     steps.push_back({"wait", {{"ms", pause()}}});
     steps.push_back({"leave", {{"via", rng_.chance(0.7) ? via : std::to_string(between(0, 3))}}});
     steps.push_back({"wait", {{"ms", "12000"}}});
+  }
+
+  /// The new node's history lacks the burst, which the other nodes are still handing out.
+  void add_join_in_burst(std::vector<Step>& steps) {
+    steps.insert(steps.end(), between(20, 60), Step{"publish", {{"via", "0"}, {"pad", "30"}}});
+    steps.push_back({"wait", {{"ms", "150"}}});
+    steps.push_back({"join"});
+    steps.push_back({"wait", {{"ms", "3500"}}});
   }
 
   /// The first messages of the worker are still on their way when it sends the next from another node.
