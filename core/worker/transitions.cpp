@@ -468,7 +468,9 @@ void announce_down(WorkerCell& cell, Ending ending) {
   if (const auto& loss = cell.setup().host_loss) {
     down.is_uncounted = !loss->counts;
     down.is_bystander = !loss->is_suspect;
-    down.state_refused = down.state_refused && loss->is_suspect;
+    // A durable child keeps its record anyway, and must not be given up because its host died while it
+    // loaded.
+    down.state_refused = down.state_refused && loss->is_suspect && cell.durable() == nullptr;
   }
   const auto* durable = cell.durable();
   if (durable != nullptr) durable->describe_end(down);
