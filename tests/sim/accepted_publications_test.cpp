@@ -119,7 +119,7 @@ std::vector<Missed> reliable_reports(const sim::SimClient& client) {
 
 // -- durable subscriptions
 
-const std::vector<DurableSubscription> kSections{{"each", "sales.{key}", "sale", "shop/{key}"}};
+std::vector<DurableSubscription> sections() { return {{"each", "sales.{key}", "sale", "shop/{key}"}}; }
 
 struct SkipLog : sim::ClusterObserver {
   void on_effect(const sim::SimNode& /*node*/, const protocol::Effect& effect) override {
@@ -131,7 +131,7 @@ struct SkipLog : sim::ClusterObserver {
 
 /// Without the entity type "shop", the copies stay in the store.
 testing::ClusterOptions market(std::uint32_t inbox_limit, bool has_shops) {
-  testing::ClusterOptions options{.config = {.inbox_limit = inbox_limit, .subscriptions = kSections}};
+  testing::ClusterOptions options{.config = {.inbox_limit = inbox_limit, .subscriptions = sections()}};
   options.types.add<Shop>("till");
   if (has_shops) options.types.entity<Shop>("shop", {.durable = true});
   return options;
@@ -330,7 +330,7 @@ TEST_CASE("accepted: copies wait for room in a full inbox, and hold up no other 
 }
 
 TEST_CASE("accepted: a node slows down a client that sends lists, and refuses one that sends maps") {
-  Remote remote({.config = {.inbox_limit = 1, .subscriptions = kSections}, .store = true});
+  Remote remote({.config = {.inbox_limit = 1, .subscriptions = sections()}, .store = true});
   auto& listener = remote.listen("listener", "a");
   listener.subscribe({"sales.*"});
   remote.cluster.run_for(100ms);

@@ -69,10 +69,10 @@ TEST_CASE(
   Audience cluster(10, "turn_share=2 turn_delay_max=2ms");
   REQUIRE(cluster.start("a", {{.id = "idle", .type = "reader"}}));
   int accepted = 0;
-  for (Result<void> last; last && accepted < 5'000; cluster.run_for(1ms))
-    if ((last =
-             cluster.publish("a", "numbers", Numbered{accepted + 1, Bytes(10'000, 'x')}, {.reliable = true})))
-      ++accepted;
+  const auto publishes = [&](int n) {
+    return cluster.publish("a", "numbers", Numbered{n, Bytes(10'000, 'x')}, {.reliable = true}).ok();
+  };
+  for (; accepted < 5'000 && publishes(accepted + 1); ++accepted) cluster.run_for(1ms);
   CHECK(accepted < 5'000);
   CHECK(cluster.call<int>("a", "idle", Numbered{}, 100ms));
   CHECK(std::ssize(cluster.numbers_of(0)) < accepted / 2);

@@ -335,12 +335,12 @@ std::ptrdiff_t moves_between(const Evidence& e, int worker, Moment since, Moment
 }
 
 /// The first of the objects that lead up to this one by planned moves.
-const Object& first_of_moves(const Evidence& e, const Object& object) {
+Number first_of_moves(const Evidence& e, const Object& object) {
   const Object* before = nullptr;
   for (const auto& one : e.history.objects)
     if (one.worker == object.worker && one.child == object.child && one.number < object.number) before = &one;
   const bool has_moved = before != nullptr && before->stop_reason == StopReason::move && !e.is_replicated;
-  return has_moved ? first_of_moves(e, *before) : object;
+  return has_moved ? first_of_moves(e, *before) : object.number;
 }
 
 /// Messages, Order; Topics; Sending. The sender of a sent message is a durable worker, wherever it runs.
@@ -364,7 +364,7 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
     if (overlaps && !is_stored) continue;
     const auto sender = object == nullptr
                             ? message->node
-                            : std::to_string(is_stored ? object->worker : first_of_moves(e, *object).number) +
+                            : std::to_string(is_stored ? object->worker : first_of_moves(e, *object)) +
                                   (is_early ? '/' + std::to_string(message->origin->run->number) : "");
     const auto [before, earlier] = std::exchange(latest[sender], {*place, message});
     if (*place > before) continue;
