@@ -115,8 +115,9 @@ void Topics::on_client_publish(std::uint64_t client, const AdminRequest& request
   if (!publication) return answer(publication.error());
   auto& copies = publication->copies;
   if (!copies || is_msgpack_map(request.args)) {
-    const auto admitted = sender_.gate().admit(copies, CopyBudget::kProgram);
-    return answer(admitted ? publish(std::move(*publication), client) : admitted);
+    if (const auto admitted = sender_.gate().admit(copies, CopyBudget::kProgram); !admitted)
+      return answer(admitted);
+    return answer(publish(std::move(*publication), client));
   }
   auto& budget = sender_.gate().copy_budget();
   const bool is_behind = !budget.check(*copies, CopyBudget::kProgram);

@@ -20,11 +20,15 @@ void WorkerCursors::hand_over(const LocalChild& child, NodeId to) {
   depart(*subscription);
 }
 
-/// A worker that was only prepared has had nothing, and the child's own node still has its cursor.
+/// A worker that was only prepared has had nothing, and the child's own node still has its cursor. The cursor
+/// of a passive instance goes on only with its own state: it might overtake that of the active one, which it
+/// does not fit.
 void WorkerCursors::on_gone(const LocalChild& child, NodeId to) {
   auto* subscription = keys_.empty() ? nullptr : find(child.uid);
   if (subscription == nullptr) return;
-  if (child.only_prepared) return erase(*subscription);
+  const bool ends_as_passive =
+      child.role == Role::passive && !child.durable() && !deferred_uids_.contains(child.uid);
+  if (child.only_prepared || ends_as_passive) return erase(*subscription);
   to ? redirect(child.uid, to) : abandon(*subscription, child.spec->spec.id);
 }
 
@@ -51,10 +55,12 @@ std::vector<Uid> WorkerCursors::kept_cursors() const {
   return uids;
 }
 
+/// A cursor that has been announced goes to that node, which passes it on.
 void WorkerCursors::redirect(const Uid& uid, NodeId node) {
   auto* subscription = find(uid);
-  if (subscription == nullptr || subscription->has_worker() || std::exchange(subscription->to, node) == node)
-    return;
+  if (subscription == nullptr || subscription->has_worker()) return;
+  if (deferred_uids_.contains(uid) && membership_.is_up(subscription->to)) return;
+  if (std::exchange(subscription->to, node) == node) return;
   depart(*subscription);
 }
 
