@@ -226,6 +226,9 @@ void Departure::end() {
   left_ = true;
   until_ = drop_at_ = kNever;
   const Error stopped{ErrorCode::stopped, "the hub has stopped"};
+  if (rest_ends_ && left_as_ && unsent_.is_awaited())
+    left_as_ =
+        Error{ErrorCode::timeout, "the receivers did not confirm all that was sent within drain_timeout"};
   topics_.stop_pacing();
   unsent_.drop(false);
   unsent_.log_remainder();

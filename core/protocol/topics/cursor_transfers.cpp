@@ -190,7 +190,10 @@ void CursorTransfers::take_part(NodeId from, TopicPlace&& part) {
   if (part.waiting.value_or(0) == 0) in.items.clear();
   auto& source = sources_[from];
   source.last_part = ctx_.now;
+  const auto before = in.items.size();
   source.decoder.take(std::move(part), ctx_.now, in.items);
+  // So this node takes backlogs in before it hands them out: their sender may have little time.
+  ctx_.shares.cursors.spend(in.items.size() - before);
 }
 
 Time CursorTransfers::last_part_before(const Uid& uid) const {
