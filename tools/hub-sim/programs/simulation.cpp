@@ -174,7 +174,8 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
       const auto name = "listener" + std::to_string(action.number);
       sim_.add_client(name, {action.node}).subscribe({programs::kTopic, programs::kFloodTopic});
       listening_clients_.emplace(name, &action);
-      return recorder_.end(action);
+      connecting_.emplace_back(name, &action);
+      return;
     }
     const auto subscription = kit_.subscribe(action.node, programs::kTopic);
     if (subscription) subscriptions_.emplace_back(&action, *subscription);
@@ -204,6 +205,9 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   /// Limits: a turn has one share of deliveries for new publications and one for backlogs, which it "may
   /// exceed by the backlog of one worker".
   void on_turn(const sim::SimNode& node) override {
+    std::erase_if(connecting_, [this](const auto& client) {
+      return sim_.client(client.first).gateway() && (recorder_.end(*client.second), true);
+    });
     const auto turn = deliveries_.extract(node.id());
     if (turn.empty() || has_flood_) return;  // it can make the loop "hand out as many bytes at once"
     const auto counts = std::views::values(turn.mapped());
@@ -334,6 +338,7 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   std::vector<std::pair<const Action*, Subscription>> subscriptions_{};
   std::map<std::string, const Action*> listening_clients_{};
   std::map<NodeId, std::map<std::uint64_t, std::size_t>> deliveries_{};  ///< of the present turn, by serial
+  std::vector<std::pair<std::string, Action*>> connecting_{};  ///< their `listen` ends when they have a node
   bool has_flood_ = false;
   Cluster kit_;
   sim::SimCluster& sim_ = kit_.impl_->cluster;

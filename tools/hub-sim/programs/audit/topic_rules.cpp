@@ -186,7 +186,8 @@ std::set<Number> arrive_in_order(const Listener& listener) {
   return delivered;
 }
 
-/// A client's subscription is known to be in place only after its first publication.
+/// "A new subscription receives what is published from then on". That of a client begins when it has a node,
+/// and is known to be in place only after its first publication.
 void listener_is_notified(const Evidence& e, const Listener& listener) {
   const auto& listen = *listener.action;
   const auto delivered = arrive_in_order(listener);
@@ -206,8 +207,8 @@ void listener_is_notified(const Evidence& e, const Listener& listener) {
       continue;
     }
     ++account.undelivered;
-    if (lasts && is_owed(e, *publication) &&
-        (is_client ? begun.contains(key) : publication->issued > listen.ended))
+    if (lasts && is_owed(e, *publication) && (!is_client || begun.contains(key)) &&
+        publication->issued > listen.ended)
       account.owed.push_back(publication);
   }
   for (const auto& loss : listener.missed)
