@@ -104,8 +104,9 @@ endif()
 set(ph_dev_library_flags "${CMAKE_CXX_FLAGS_DEV}")
 if(PROCESSHUB_SANITIZE STREQUAL "address" AND CMAKE_BUILD_TYPE STREQUAL "Dev")
   # These four checks take a third of the time to compile; the preset asan has them. Without the macro, Abseil poisons
-  # no slots, which uninstrumented code would not unpoison.
-  string(JOIN " " ph_dev_library_flags "${CMAKE_CXX_FLAGS_DEV}" ${ph_sanitizer_flags}
+  # no slots, which uninstrumented code would not unpoison. -Og inlines too little here: each tiny function then gets
+  # a frame on ASan's fake stack.
+  string(JOIN " " ph_dev_library_flags "${CMAKE_CXX_FLAGS_DEV}" -O1 ${ph_sanitizer_flags}
          -fno-sanitize=null,alignment,pointer-overflow,object-size -U__SANITIZE_ADDRESS__ -DPROCESSHUB_WITHOUT_POOLS)
 elseif(PROCESSHUB_SANITIZE)
   add_compile_options(${ph_sanitizer_flags})
