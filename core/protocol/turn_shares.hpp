@@ -9,7 +9,7 @@ namespace processhub::protocol {
 class TurnShare {
  public:
   /// A few milliseconds of work.
-  static constexpr std::size_t kUsual = 8'192;
+  static constexpr std::size_t kUsual = 2'048;
 
   explicit TurnShare(std::size_t size) : size_(size) {}
 

@@ -317,20 +317,28 @@ std::vector<StuckWorker> ThreadExecutor::stuck() const {
   return stuck_;
 }
 
+/// A wide publication needs every shard in turn, so the loop waits while this thread holds any of them.
+/// Therefore the samples are only copied under the lock.
 void ThreadExecutor::measure_backlogs() {
   const auto time = now();
-  std::pair<Duration, std::string> behind;
+  std::vector<std::tuple<std::uint64_t, std::uint32_t, std::uint64_t>> samples;
+  std::pair<Duration, std::uint64_t> longest;
   for (std::size_t number = 0; number < WorkerTable::kShards; ++number) {
-    MailQueue surplus;  // destroyed outside the lock
-    const auto shard = engine_->table().lock(number);
-    surplus = shard->stock.take_surplus();
+    auto shard = engine_->table().lock(number);
+    const auto surplus = shard->stock.take_surplus();
     shard->for_each_with_mail([&](const WorkerCell& cell, std::uint64_t waiting) {
-      const auto wait =
-          backlog_.note(cell.serial(), cell.handled.load(std::memory_order_relaxed), waiting, time);
-      if (wait > behind.first) behind = {wait, cell.id()};
+      samples.emplace_back(cell.serial(), cell.handled.load(std::memory_order_relaxed), waiting);
     });
+    shard.unlock();
+    for (const auto& [serial, handled, waiting] : samples)
+      if (const auto wait = backlog_.note(serial, handled, waiting, time); wait > longest.first)
+        longest = {wait, serial};
+    samples.clear();
   }
   backlog_.forget_before(time);
+  std::pair<Duration, std::string> behind;
+  if (const auto cell = longest.first > Duration() ? engine_->table().find(longest.second) : nullptr)
+    behind = {longest.first, cell->id()};
   const LockGuard lock(found_mutex_);
   behind_ = std::move(behind);
 }
