@@ -212,8 +212,7 @@ std::optional<Time> ClientFeeds::last_progress() {
 std::uint64_t ClientFeeds::drop_unsent() {
   std::uint64_t all = 0;
   for (auto& [client, feed] : feeds_) {
-    std::uint64_t dropped = 0;
-    feed.outbox.make_room(0, [&](const TopicMessage&) { ++dropped; });
+    const auto dropped = feed.outbox.drop_unsent();
     if (dropped == 0) continue;
     meter_.count(LossPlace::client, dropped, links_.name_of(client));
     owed_[client].reset();

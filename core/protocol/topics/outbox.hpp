@@ -40,6 +40,12 @@ class Outbox {
       while (bytes_ >= limit && !queue->empty())
         if (const auto item = drop_first(*queue)) on_drop(*item);
   }
+  /// Returns how many publications it has dropped.
+  std::uint64_t drop_unsent() {
+    std::uint64_t dropped = 0;
+    make_room(0, [&](const TopicMessage&) { ++dropped; });
+    return dropped;
+  }
   /// Drops the lossy publications that came before that time.
   template <class OnDrop>
   void expire_lossy(Time before, OnDrop on_drop) {

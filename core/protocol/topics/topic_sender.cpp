@@ -240,7 +240,7 @@ std::optional<Time> TopicSender::last_progress() const {
 std::uint64_t TopicSender::drop_unsent() {
   std::uint64_t dropped = 0;
   for (const auto& [peer, feed] : busy_) {
-    feed->outbox.make_room(0, [&](const TopicMessage&) { ++dropped; });
+    dropped += feed->outbox.drop_unsent();
     feed->held_until = {};
   }
   return dropped;
