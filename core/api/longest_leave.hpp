@@ -12,4 +12,9 @@ inline std::chrono::milliseconds longest_leave(const HubConfig& config) {
   return config.drain_timeout + config.suspect_after + config.probe_timeout;
 }
 
+/// The end of drain_timeout, in which a node that leaves waits only for its children's states and backlogs.
+inline std::chrono::microseconds time_for_moves(const HubConfig& config) {
+  return std::chrono::microseconds(config.drain_timeout) / 2;
+}
+
 }  // namespace processhub

@@ -37,7 +37,7 @@ void Departure::on(const event::LeaveCluster& e) {
   latest_ = ctx_.now + longest_leave(ctx_.config);
   supervisor_.on_exiting(until_);
   began_ = ctx_.now;
-  topics_.lag().give_up_at(ctx_.now + Duration(ctx_.config.drain_timeout) / 2);  // the backlogs need the rest
+  topics_.lag().give_up_at(until_ - time_for_moves(ctx_.config));
   topics_.subscriptions().on_exiting();
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
@@ -49,7 +49,7 @@ void Departure::on(const event::LeaveCluster& e) {
 /// A client that is notified stops listening here. So a subscriber first gets its backlog, and, if it has no
 /// other node, what the workers publish as they stop.
 void Departure::notify_clients() {
-  constexpr Duration kPoll = std::chrono::milliseconds(100);
+  constexpr Duration kPoll = std::chrono::milliseconds(10);
   const auto& feeds = topics_.clients();
   const bool is_last = nobody_stays();
   const bool has_more = (is_last && (supervisor_.count() != 0 || topics_.is_passing_on())) ||
@@ -83,7 +83,7 @@ Time Departure::next_deadline() const {
 void Departure::check() {
   answer_farewells();
   if (!token_) return;
-  if (clients_due_ != kNever) notify_clients();
+  if (ctx_.now >= clients_due_) notify_clients();
   if (ctx_.now >= drop_at_) drop_unsent();
   if (membership_.status() != MemberStatus::leaving) {
     if (must_join_first()) return;
@@ -100,10 +100,9 @@ void Departure::check() {
   if (late || (links_.all_idle() && supervisor_.count() == 0 && !unsent_.is_awaited())) end();
 }
 
-/// No child moves while a member is silent. So half of drain_timeout is kept until that member is back, or
-/// down.
+/// No child moves while a member is silent. So the time for moves is kept until that member is back, or down.
 void Departure::await_verdict() {
-  const auto needed = std::min(latest_, ctx_.now + Duration(ctx_.config.drain_timeout) / 2);
+  const auto needed = std::min(latest_, ctx_.now + time_for_moves(ctx_.config));
   if (said_ || rest_ends_ || needed <= until_ || supervisor_.count() == 0 || membership_.agreed()) return;
   until_ = std::min(latest_, needed + kLastWait);
   supervisor_.on_exiting(until_);

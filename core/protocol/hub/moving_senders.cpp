@@ -3,16 +3,16 @@
 #include <set>
 #include <utility>
 
+#include "core/api/longest_leave.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 
-/// States come first: a node that leaves keeps the second half of drain_timeout for them.
 bool MovingSenders::has_time() const {
   const auto& ctx = hub_.context;
   if (mutated(Mutation::sender_overtakes_itself) || hub_.membership.up_peers().empty()) return false;
   return !hub_.supervisor.is_exiting() ||
-         ctx.now < hub_.supervisor.last_handover() - Duration(ctx.config.drain_timeout) / 2;
+         ctx.now < hub_.supervisor.last_handover() - time_for_moves(ctx.config);
 }
 
 Time MovingSenders::last_published(std::uint64_t serial) const {
@@ -21,8 +21,8 @@ Time MovingSenders::last_published(std::uint64_t serial) const {
 }
 
 bool MovingSenders::has_unconfirmed(std::uint64_t serial, bool has_sent) const {
-  return has_sent ||
-         (last_published_.contains(serial) && last_published(serial) >= hub_.topics.oldest_unconfirmed());
+  const auto published = last_published(serial);
+  return has_sent || (published != Time::min() && published >= hub_.topics.oldest_unconfirmed());
 }
 
 MovingSenders::Waiting& MovingSenders::begin(const LocalChild& child, bool has_sent) {
