@@ -205,9 +205,11 @@ class ProgramWorld final : public programs::World, private sim::ClusterObserver 
   /// Limits: a turn has one share of deliveries for new publications and one for backlogs, which it "may
   /// exceed by the backlog of one worker".
   void on_turn(const sim::SimNode& node) override {
-    std::erase_if(connecting_, [this](const auto& client) {
-      return sim_.client(client.first).gateway() && (recorder_.end(*client.second), true);
-    });
+    for (auto next = connecting_.begin(); next != connecting_.end();) {
+      const bool is_connected = static_cast<bool>(sim_.client(next->first).gateway());
+      if (is_connected) recorder_.end(*next->second);
+      next = is_connected ? connecting_.erase(next) : std::next(next);
+    }
     const auto turn = deliveries_.extract(node.id());
     if (turn.empty() || has_flood_) return;  // it can make the loop "hand out as many bytes at once"
     const auto counts = std::views::values(turn.mapped());
