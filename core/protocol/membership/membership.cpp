@@ -440,7 +440,8 @@ void Membership::tick() {
     else if (!self_.router.empty())
       events_.publish_heartbeat();
   }
-  if (beat || ctx_.now >= suspicions_.next_deadline()) suspicions_.check();
+  // Nobody answers a node that has left, though it may still be serving its event streams.
+  if (!has_said_leave_ && (beat || ctx_.now >= suspicions_.next_deadline())) suspicions_.check();
   report_given_up();
   check_joined();
   joins_.check();
@@ -448,8 +449,8 @@ void Membership::tick() {
 }
 
 Time Membership::next_deadline() const {
-  return std::min({heartbeat_due_, suspicions_.next_deadline(), search_.next_deadline(joined()),
-                   joins_.next_deadline(), absences_.next_deadline()});
+  return std::min({heartbeat_due_, has_said_leave_ ? kNever : suspicions_.next_deadline(),
+                   search_.next_deadline(joined()), joins_.next_deadline(), absences_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

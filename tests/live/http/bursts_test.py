@@ -83,3 +83,18 @@ class BurstsTest(NodesTest):
         self.assertGreater(missed, 0)
         self.assertEqual(text.count('data: {"body"') + missed, 200)
         self.assertEqual(self.processes['a'].wait(60), 0)
+
+    def test_a_node_that_has_left_suspects_nobody_while_it_waits_for_a_stream(self):
+        self.start('a', '--drain_timeout=60s')
+        self.start('b')
+        reader = http.client.HTTPConnection('127.0.0.1', int(self.urls['a'].rpartition(':')[2]), timeout=20)
+        self.addCleanup(reader.close)
+        reader.connect()
+        reader.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
+        reader.request('GET', '/v1/topics/ticks.x')
+        self.enterContext(reader.getresponse())
+        with processhub.Client([self.addresses['a']], timeout=20) as publisher:
+            self.publish(publisher, 200, 100_000)
+        self.stop('a')
+        self.assertEqual(self.processes['a'].wait(60), 0)
+        self.assertNotIn('is down', self.log('a'))
