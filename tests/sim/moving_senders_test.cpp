@@ -10,18 +10,20 @@ struct Source {
   bool publishes = false;
   bool runs = false;
   int last = 0;
+  int at_once = 1;
 };
 
-/// It sends the next number each millisecond. The test has the count, so a class needs no state for that.
+/// It sends the next numbers each millisecond. The test has the count, so a class needs no state for that.
 class Pump : public Worker {
  public:
   explicit Pump(Source& source) : source_(source) {}
   static void handlers(Handlers<Pump>& /*h*/) {}
   void on_start(StartReason /*reason*/) override {
     ctx().every(1ms, [this] {
-      if (!source_.runs) return;
-      const Numbered next{++source_.last};
-      source_.publishes ? ctx().publish("numbers", next, {.reliable = true}) : ctx().cast("r0", next);
+      for (int n = 0; source_.runs && n < source_.at_once; ++n) {
+        const Numbered next{++source_.last};
+        source_.publishes ? ctx().publish("numbers", next, {.reliable = true}) : ctx().cast("r0", next);
+      }
     });
   }
 
@@ -40,10 +42,11 @@ class StatefulPump : public Pump {
 };
 
 struct Line : testing::Cluster {
-  Line(Source& source, std::uint64_t seed, std::string_view kind) : Cluster(options(source, seed, kind)) {
+  Line(Source& source, std::uint64_t seed, std::string_view kind, bool has_durable_reader = false)
+      : Cluster(options(source, seed, kind)) {
     add_nodes({"a", "b", "c", "d"});
     REQUIRE(settle());
-    REQUIRE(start("a", readers(1)));
+    REQUIRE(start("a", {{.id = "r0", .type = "reader", .durable = has_durable_reader}}));
     REQUIRE(start(
         "a",
         {{.id = "pump", .type = kind == "stateless" ? "pump" : "stateful", .durable = kind == "durable"}}));
@@ -105,6 +108,35 @@ TEST_CASE("moving senders: casts keep their order when the receiver moves at the
       const auto second = cluster.begin_leave("c");
       REQUIRE(cluster.run_until([&] { return first.ready() && second.ready(); }, 10s));
       cluster.run_for(100ms);
+      cluster.check_order(source);
+    }
+  }
+}
+
+TEST_CASE("moving senders: casts keep their order when the receiver moves with earlier ones in its mailbox") {
+  for (const bool has_durable_reader : {true, false}) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+      CAPTURE(has_durable_reader);
+      CAPTURE(seed);
+      Source source;
+      Line cluster(source, seed, "cold", has_durable_reader);
+      const std::string former = seed % 2 == 0 ? "a" : "c";  // "a" is the sender's former node, too
+      REQUIRE(cluster.migrate("a", "r0", former));
+      for (int n = 0; n < 12; ++n) REQUIRE(cluster.cast("a", "r0", Stall{500}));
+      // A handover takes 4,000 messages along. A durable child has no handover.
+      source.at_once = has_durable_reader ? 1 : 50;
+      source.runs = true;
+      cluster.run_for(100ms);
+      source.runs = false;
+      source.at_once = 1;
+      REQUIRE(cluster.migrate("a", "pump", seed <= 2 ? "b" : "d"));
+      cluster.faults("worker_start_max=20ms delay_max=5ms");
+      const auto left = cluster.begin_leave(former);
+      REQUIRE(cluster.run_until([&] { return cluster.runs_on("r0") != std::vector{former}; }, 10s));
+      source.runs = true;
+      REQUIRE(cluster.run_until([&] { return left.ready(); }, 10s));
+      source.runs = false;
+      cluster.run_for(5s);
       cluster.check_order(source);
     }
   }

@@ -401,6 +401,7 @@ TEST_CASE("topics: of a publisher that only its next node heard, a worker gets w
       if (listened) listen();
       REQUIRE(cluster.start("a", {{.id = "once", .type = "once"}}));
       REQUIRE(cluster.migrate("a", "once", "gone"));
+      cluster.run_for(10ms);  // the route over its former node is drained
       cluster.cut("gone", "b");
       cluster.cut("gone", "c");
       REQUIRE(cluster.cast("gone", "once", Tell{}));

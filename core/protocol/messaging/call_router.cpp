@@ -299,6 +299,7 @@ bool CallRouter::work() {
 
 void CallRouter::on_child_changed(const Child& child) {
   if (!child.spec) return;
+  drains_.note_move(child, child.entries().size() > 1 ? recipients_.active(child) : nullptr);
   close_direct_way(child);
   look_again(child.spec->spec.id);
 }
@@ -325,8 +326,12 @@ void CallRouter::close_direct_way(const Child& child) {
 
 /// Called when what waited has been posted, or has gone elsewhere.
 void CallRouter::open_direct_way(const std::string& id) {
-  if (drains_.contains(id) || held_.contains(id)) return;
-  if (closed_.erase(id) != 0) ctx_.emit(effect::DirectWay{id, true});
+  if (drains_.contains(id) || held_.contains(id) || !closed_.contains(id)) return;
+  // A route that was inherited meanwhile is drained first. A later drain would hold only some messages.
+  if (const auto* child = registry_.winner(id)) close_direct_way(*child);
+  if (drains_.contains(id)) return;
+  closed_.erase(id);
+  ctx_.emit(effect::DirectWay{id, true});
 }
 
 // Messages for another instance of a child than the active one. They are in no order with those to the active
@@ -401,7 +406,10 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
   // Only this node knows that a call waits for the store. It must say so before the client gives up.
   if (feed_.has_store() && calls_.may_be_durable(request.id))
     until -= std::clamp(request.timeout / 20, Duration::zero(), kWayBack);
-  if (request.flush && request.origin) drains_.inherit(request.id, {request.origin});
+  if (request.flush && request.origin) {
+    drains_.inherit(request.id, {request.origin});
+    if (const auto* child = registry_.winner(request.id)) close_direct_way(*child);
+  }
   request.origin = ctx_.self();
   request.hops = 0;
   if (request.token != 0) {

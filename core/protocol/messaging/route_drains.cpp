@@ -13,6 +13,14 @@ namespace processhub::protocol {
 namespace {
 constexpr Duration kAnswerPatience = std::chrono::seconds(2);
 constexpr Duration kAllHaveNoticed = std::chrono::milliseconds(200);  // that a node has died
+
+/// The row of the next node can arrive before the row that announces the move.
+bool is_left_by_move(const Entry& entry, const Entry* active) {
+  if (entry.role == Role::passive) return false;
+  if (!entry.listed()) return entry.reason == RunReason::move;
+  return entry.state == InstanceState::moving || (active != nullptr && active->reason == RunReason::move &&
+                                                  entry.generation() < active->generation());
+}
 }  // namespace
 
 bool RouteDrains::keeps_order(const Child& child, NodeId to) {
@@ -44,8 +52,26 @@ bool RouteDrains::begins_drain(const std::string& id, Former former, NodeId to) 
   const bool is_same_route = former.node == to && !former.has_sent_them;
   if (!former.node || is_same_route || former.node == ctx_.self() || mutated(Mutation::overtakes_moves))
     return false;
-  Drain drain{former, 0, {}, ctx_.now};
-  return ask(id, drain) && drains_.emplace(id, drain).second;
+  const auto drain = drains_.emplace(id, Drain{former, 0, {}, ctx_.now}).first;
+  if (!ask(drain)) return drains_.erase(drain), false;
+  if (const auto hash = local_hash(id); inherited_.contains(hash))
+    std::erase(inherited_.use(hash, ctx_.now), former);
+  return true;
+}
+
+/// A worker on this node may have sent to the child from another node, before it moved here. No node knows
+/// the receivers of a worker, so each treats the child's former node as if it had sent there itself.
+void RouteDrains::note_move(const Child& child, const Entry* active) {
+  for (const auto& entry : child.entries()) {
+    if (!is_left_by_move(entry, active)) continue;
+    const auto trail = child.slot < trails_.size() ? trails_[child.slot] : Trail();
+    const bool has_followed =
+        active != nullptr && trail.node == active->node && ctx_.now - trail.when < kTrailCold;
+    const auto& id = child.spec->spec.id;
+    const auto open = drains_.find(id);
+    if (!has_followed && (open == drains_.end() || open->second.via.node != entry.node))
+      inherit(id, {entry.node});
+  }
 }
 
 void RouteDrains::inherit(const std::string& id, Former former) {
@@ -74,30 +100,33 @@ bool RouteDrains::begins_inherited_drain(const std::string& id, NodeId to) {
 
 /// False: there is no way over the former node. With 0 hops, the question waits behind that node's own
 /// messages.
-bool RouteDrains::ask(const std::string& id, Drain& drain) {
+bool RouteDrains::ask(All::iterator asked) {
+  auto& [id, drain] = *asked;
+  by_token_.erase(drain.token);
   drain.token = CallToken(CallToken::Kind::drain, 0, questions_++, 0).value();
   drain.until = ctx_.now + kAnswerPatience;
   const CallRequest question{{},  {}, drain.token, id, kAnswerPatience, drain.via.has_sent_them ? 0U : 1U,
                              true};
-  return links_.send(drain.via.node, Lane::data, question, Sending::in_flow(hash64(id)));
+  if (!links_.send(drain.via.node, Lane::data, question, Sending::in_flow(hash64(id)))) return false;
+  by_token_.emplace(drain.token, asked);
+  return true;
 }
 
 /// The question may be lost with a node that had it; whichever is answered came behind all messages. Two
 /// nodes that have swapped workers can wait for each other's own messages, so that question is not repeated.
 void RouteDrains::ask_again(All::iterator drain) {
-  auto& [id, s] = *drain;
-  if (s.via.has_sent_them || ctx_.now - s.since >= kTrailCold || !ask(id, s)) end(drain);
+  const auto& asked = drain->second;
+  if (asked.via.has_sent_them || ctx_.now - asked.since >= kTrailCold || !ask(drain)) end(drain);
 }
 
 void RouteDrains::end(All::iterator drain) {
   ready_.add(drain->first);
+  by_token_.erase(drain->second.token);
   drains_.erase(drain);
 }
 
 void RouteDrains::on_answer(CallToken token) {
-  const auto drain = std::find_if(drains_.begin(), drains_.end(),
-                                  [&](const auto& s) { return s.second.token == token.value(); });
-  if (drain != drains_.end()) end(drain);
+  if (const auto found = by_token_.find(token.value()); found != by_token_.end()) end(found->second);
 }
 
 /// Any question may have been passed on to that node.

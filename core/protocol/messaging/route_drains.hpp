@@ -34,6 +34,8 @@ class RouteDrains {
     bool operator==(const Former&) const = default;
   };
   void inherit(const std::string& id, Former former);
+  /// Inherits the route over each node that the child leaves. `active`: its instance that serves, if any.
+  void note_move(const Child& child, const Entry* active);
   /// Makes that node inherit the route over this one.
   void announce(const std::string& id, NodeId to);
   bool contains(const std::string& id) const { return drains_.contains(id); }
@@ -64,7 +66,7 @@ class RouteDrains {
   bool follow(const std::string& id, Trail& trail, NodeId to);
   bool begins_drain(const std::string& id, Former former, NodeId to);
   bool begins_inherited_drain(const std::string& id, NodeId to);
-  bool ask(const std::string& id, Drain& drain);
+  bool ask(All::iterator asked);
   void ask_again(All::iterator drain);
   void end(All::iterator drain);
 
@@ -74,6 +76,7 @@ class RouteDrains {
   std::vector<Trail> trails_{};                                ///< by slot
   RecentMap<std::uint64_t, Trail> entity_trails_{kTrailCold};  ///< by the hash of the id
   All drains_{};                                               ///< by id
+  HashMap<Token, All::iterator> by_token_{};
   std::uint32_t questions_ = 0;
   RecentMap<std::uint64_t, std::vector<Former>> inherited_{kTrailCold};  ///< by the hash of the id
 };
