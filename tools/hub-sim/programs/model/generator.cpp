@@ -469,16 +469,26 @@ class Generator {
     steps.push_back({"wait", {{"ms", "3500"}}});
   }
 
-  /// The first messages of the worker are still on their way when it sends the next from another node.
+  /// The first messages of the worker are still on their way when it sends the next from another node. Or
+  /// they are in the mailbox of a receiver that moves too.
   void add_moving_sender(std::vector<Step>& steps) {
     const auto worker = std::to_string(between(0, workers_ - 1));
-    Step message{rng_.pick(Words{"publish", "cast"}), {{"to", std::to_string(between(0, workers_ - 1))}}};
+    const bool receiver_moves = rng_.chance(0.5);
+    const auto receiver = std::to_string(receiver_moves ? workers_ - 1 : between(0, workers_ - 1));
+    Step message{receiver_moves ? "cast" : rng_.pick(Words{"publish", "cast"}), {{"to", receiver}}};
     const Step later{"call", {{"to", worker}, {"awaited", ""}}, {message}};
     message.options["pad"] = rng_.pick(Words{"1", "100"});
+    const Step slow{"cast",
+                    {{"to", receiver}, {"at_home", ""}, {"form", "task"}, {"mark", "exclusive"}},
+                    {{"sleep", {{"ms", "400"}}}}};
+    if (receiver_moves) steps.insert(steps.end(), between(6, 10), slow);
     steps.push_back({"call", {{"to", worker}, {"awaited", ""}}, std::vector<Step>(between(1, 3), message)});
     steps.push_back({rng_.pick(Words{"migrate", "migrate", "leave"}),
                      {{"to", worker}, {"at_home", ""}, {"node", std::to_string(between(0, 3))}}});
     steps.push_back({"wait", {{"ms", rng_.pick(Words{"3", "10", "50"})}}});
+    if (receiver_moves)
+      steps.push_back(
+          {"migrate", {{"to", receiver}, {"node", std::to_string(between(0, 3))}, {"awaited", ""}}});
     steps.push_back(later);
   }
 
